@@ -74,8 +74,10 @@ public sealed class Broker : IBroker, IAsyncDisposable
         // The controller, and the cluster's members and features.
         var watches = new TickWatches(self, _changes);
         var controller = new Controller(self, _changes, cluster, hosting);
-        var membership = new Membership(self, logs, peers, threads, directory, _changes, cluster, controller, _metadata);
         Features = new ClusterFeatures(self, peers, cluster, controller, watches);
+        var defaults = new DefaultsCommands(self, logs, threads, cluster, controller, Features);
+        Defaults = defaults;
+        var membership = new Membership(self, logs, peers, threads, directory, _changes, cluster, controller, _metadata, defaults);
         _topics = new TopicCommands(self, peers, threads, directory, _changes, cluster, controller, watches);
         _producerIds = new ProducerIdAllocator(cluster, controller);
         Access = new AccessCommands(cluster, controller);
@@ -189,7 +191,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
             _ticks.Add(watches.Tick, _registry.Tick, _calls.Tick, _leaderships.Tick, moves.Tick, balance.Tick, _copies.Tick, repairs.Tick);
         }
 
-        _ticks.Add(replicas.Tick, TickPlugins, replicas.Maintain, _scrubber.Tick);
+        _ticks.Add(replicas.Tick, TickPlugins, replicas.Maintain, _scrubber.Tick, defaults.Tick);
 
         CoordinatorTopic TopicOf(CoordinatorTopicPlan plan) => new(self, plan, peers, cluster, controller, _topics, watches);
     }
@@ -363,6 +365,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public bool IsStopping(NodeId node) => _describer.IsStopping(node);
 
     public int ReplicationFactorDefault => ReplicationFactors.Default(Cluster.NodeCount);
+
+    public IDefaults Defaults { get; }
 
     public NodeId Controller => Cluster.Controller;
 

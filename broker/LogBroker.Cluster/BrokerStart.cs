@@ -163,7 +163,7 @@ internal sealed class BrokerStart
             ReplicaDirectory = disk,
             Log = log,
         };
-        var cluster = new ClusterView();
+        var cluster = new ClusterView(NodeDefaults.Of(settings));
         var boot = new BootId(settings.NewId());
         NodeDisks? disks = nodes is null ? null : NodeDisks.Begin(state, threads.HardStates, boot, nodes.Peers, directory, isNewDisk);
         var peers = new PeerRouter(self, boot, deps.Peers ?? new NoPeers(), nodes, disks);

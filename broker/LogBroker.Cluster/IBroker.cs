@@ -167,6 +167,9 @@ public interface IBroker
     /// <summary>The leader of the metadata log, as far as this node knows, or none.</summary>
     NodeId Controller { get; }
 
+    /// <summary>The cluster's defaults for topics, offsets and transactional ids.</summary>
+    IDefaults Defaults { get; }
+
     /// <summary>The replication factor of a new topic that does not specify one.</summary>
     int ReplicationFactorDefault { get; }
 }

@@ -302,13 +302,15 @@ internal static class ServerNode
         var settings = new BrokerSettings
         {
             DataDirectory = options.DataDirectory,
-            TopicDefaults = options.TopicDefaults,
+            Defaults = options.Defaults,
+            ExplicitDefaults =
+                [.. options.Config.Values.Where(v => v.Origin != ConfigOrigin.Default).Select(v => v.Key.DefaultKey).OfType<string>()],
             OpenFilesMax = OpenFilesMax,
             Journal = disk is OsDisk ? new JournalSettings { BytesMax = options.Config.Number(ConfigTable.JournalSize) } : null,
             Archive = options.Archive.SettingsOf(disk),
             Groups = new GroupSettings
             {
-                OffsetsSegmentBytes = Math.Clamp(options.TopicDefaults.SegmentBytesMax, OffsetsSegmentBytesMin, OffsetsSegmentBytesMax),
+                OffsetsSegmentBytes = Math.Clamp(options.Defaults.Topic.SegmentBytesMax, OffsetsSegmentBytesMin, OffsetsSegmentBytesMax),
                 IsReachable = isReachable,
             },
             Cluster = cluster,

@@ -28,6 +28,9 @@ internal sealed class BackupLeader : LeaderWork
     /// <summary>The newest backup that was complete at the last listing.</summary>
     private long _completeId;
 
+    /// <summary>The topic defaults that the store is known to have.</summary>
+    private TopicConfig? _storedDefaults;
+
     /// <summary>The highest id that the store may have or have had.</summary>
     private long _lastId;
 
@@ -150,9 +153,9 @@ internal sealed class BackupLeader : LeaderWork
 
         History.OnFitted();
         bool mayContinue = newest is not null && await MayContinue(newest);
-        if (Replica.Context.IsMetadata && _state is null)
+        if (Replica.Context.IsMetadata)
         {
-            await StoredDefaults.Write(Node.Store, Node.Store.Keys, Node.Self.Settings.TopicDefaults);
+            await StoreDefaults();
         }
 
         // A restore may still be loading a backup that was replaced a short while ago.
@@ -169,6 +172,24 @@ internal sealed class BackupLeader : LeaderWork
         _listedMs = Node.NowMs;
         _completeId = newest?.Id ?? 0;
         _mustList = false;
+    }
+
+    /// <summary>A failure is repeated at the next listing, and stops no backup: the metadata has the defaults too.</summary>
+    private async Task StoreDefaults()
+    {
+        TopicConfig defaults = Node.Self.Defaults.Topic;
+        try
+        {
+            if (defaults != _storedDefaults)
+            {
+                await StoredDefaults.Write(Node.Store, Node.Store.Keys, defaults);
+                _storedDefaults = defaults;
+            }
+        }
+        catch (IOException)
+        {
+            // The metric of the store's requests has counted it.
+        }
     }
 
     /// <summary>Returns why a backup is of another history than the log, or null (A7).</summary>

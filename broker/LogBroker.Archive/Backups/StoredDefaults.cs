@@ -4,8 +4,8 @@ using LogBroker.Storage;
 namespace LogBroker.Archive;
 
 /// <summary>
-/// The object with a cluster's topic defaults. They are in the nodes' configuration, not in the metadata, and decide what retention deletes
-/// (A19 in docs/internals/archive.md). Calls throw the store's failures.
+/// The object with a cluster's topic defaults, for a restore of metadata that has none, or by 0.6.0 (A19 in docs/internals/archive.md).
+/// Calls throw the store's failures.
 /// </summary>
 internal static class StoredDefaults
 {
@@ -13,15 +13,14 @@ internal static class StoredDefaults
 
     private static readonly TopicConfig BuiltIn = new();
 
-    /// <summary>The topic keys that make <paramref name="other"/> equal to <paramref name="config"/>.</summary>
-    public static Dictionary<string, string> Differences(TopicConfig config, TopicConfig other) => TopicConfigKeys.All
-        .Where(key => key.Show(config) != key.Show(other) && key.Apply(other, key.Show(config)).IsOk)
-        .ToDictionary(key => key.Key, key => key.Show(config));
-
-    public static Task Write(ClusterStore store, ArchiveKeys keys, TopicConfig defaults)
+    /// <summary>Writes the object unless it has these defaults, because a store may refuse to replace it.</summary>
+    public static async Task Write(ClusterStore store, ArchiveKeys keys, TopicConfig defaults)
     {
-        string lines = string.Concat(Differences(defaults, BuiltIn).Select(pair => $"{pair.Key}={pair.Value}\n"));
-        return store.Put(keys.TopicDefaults, Encoding.UTF8.GetBytes("# Topic defaults that differ from the built-in ones.\n" + lines));
+        if (await Read(store, keys) is not { } stored || TopicConfigKeys.Differences(defaults, stored).Count > 0)
+        {
+            string lines = string.Concat(TopicConfigKeys.Differences(defaults, BuiltIn).Select(pair => $"{pair.Key}={pair.Value}\n"));
+            await store.Put(keys.TopicDefaults, Encoding.UTF8.GetBytes("# Topic defaults that differ from the built-in ones.\n" + lines));
+        }
     }
 
     /// <summary>Returns null if the cluster has stored none.</summary>

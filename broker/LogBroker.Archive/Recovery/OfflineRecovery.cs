@@ -160,7 +160,8 @@ public sealed class OfflineRecovery(IDisk disk, string path)
     /// <summary>Applies the metadata log up to a gap or damage that no snapshot follows.</summary>
     private Result<MetadataState> Replay(MetaFile meta, Dictionary<TopicPartition, string> files)
     {
-        var replay = MetadataReplay.Begin(new TopicConfig(), Limits.SegmentBytesDefault, meta.FormedWith, SupportedFeatures);
+        var replay = MetadataReplay.Begin(
+            NodeDefaults.Of(new DefaultValues()), Limits.SegmentBytesDefault, meta.FormedWith, SupportedFeatures);
         string? directory = files.GetValueOrDefault(DirectoryOf(replay.State.Partitions.First()));
         IEnumerable<string> segments = directory is null ? [] : LogTail.SegmentsOf(disk, directory);
         foreach (DumpedBatch dumped in segments.SelectMany(segment => LogVerifier.Dump(disk, segment)))

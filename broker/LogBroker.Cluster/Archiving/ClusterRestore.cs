@@ -129,7 +129,7 @@ internal sealed class ClusterRestore(
     /// <summary>Gives a topic the settings that it had, whatever this cluster's defaults are.</summary>
     private TopicInfo Configured(SourceCluster source, TopicInfo topic)
     {
-        Dictionary<string, string> overrides = StoredDefaults.Differences(source.TopicDefaults, node.Self.Settings.TopicDefaults);
+        Dictionary<string, string> overrides = TopicConfigKeys.Differences(source.TopicDefaults, node.Self.Defaults.Topic);
         foreach ((string key, string value) in topic.Overrides)
         {
             overrides[key] = value;

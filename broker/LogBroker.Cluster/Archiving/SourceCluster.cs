@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Google.Protobuf;
 using LogBroker.Protocol;
 using LogBroker.Protocol.Peer.V1;
@@ -13,13 +14,15 @@ internal sealed class SourceCluster(
     private const int ParallelPartitions = 16;
     private const short GroupEpochKeyVersion = 3;
 
-    private readonly MetadataReplay _replay =
-        MetadataReplay.Begin(defaults, node.Self.Settings.MetadataSegmentBytes, voters: [], node.Self.Settings.SupportedFeatures);
+    private readonly MetadataReplay _replay = MetadataReplay.Begin(
+        new NodeDefaults(new DefaultValues { Topic = defaults }, ImmutableSortedDictionary<string, string>.Empty),
+        node.Self.Settings.MetadataSegmentBytes, voters: [], node.Self.Settings.SupportedFeatures);
     private ConcurrentDictionary<string, string> _filters = [];
 
     public ArchiveKeys Keys => keys;
 
-    public TopicConfig TopicDefaults => defaults;
+    /// <summary>Those of its metadata, or else those of its object in the store.</summary>
+    public TopicConfig TopicDefaults => State.Defaults.Values.Topic;
 
     /// <summary>A sentence for each backup that was read and lacks an object.</summary>
     public ConcurrentQueue<string> Losses { get; } = [];
@@ -55,7 +58,7 @@ internal sealed class SourceCluster(
     /// <summary>Reads the backup of a cluster's metadata. Without one it is empty.</summary>
     public static async Task<SourceCluster> Read(ArchiveNode node, ChainReader reader, ArchiveKeys keys, CancellationToken cancellation)
     {
-        TopicConfig defaults = await StoredDefaults.Read(node.Store, keys) ?? node.Self.Settings.TopicDefaults;
+        TopicConfig defaults = await StoredDefaults.Read(node.Store, keys) ?? node.Self.Defaults.Topic;
         var source = new SourceCluster(node, reader, keys, defaults, cancellation);
         await source.EachRecord(MetadataPartition.PartitionId, "the metadata", source.ApplyMetadata);
         return source;

@@ -168,7 +168,7 @@ internal sealed class SurvivingLogs
         string path = _paths.GetValueOrDefault(id)
             ?? _directory.CreatePartition(topic?.Name ?? throw new RecoveryException($"the files of {id} are gone"), id.Topic, id.Index);
         identity = ReplicaIdentityStore.Load(_logs.State, id, _self.Id, _self.ReplicaDirectory, BootstrapVoters(id));
-        LogOpening opening = _replicaLogs.OpenLastCopy(id, path, topic?.Config ?? _self.Settings.TopicDefaults, ref identity);
+        LogOpening opening = _replicaLogs.OpenLastCopy(id, path, topic?.Config ?? Metadata.Defaults.Values.Topic, ref identity);
         PartitionLog log = opening.Log ?? throw new RecoveryException(DamageMessage(opening.Damage!, path));
         log.MayUseHeadroom = true;
         return log;

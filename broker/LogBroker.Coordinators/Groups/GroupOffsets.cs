@@ -368,7 +368,7 @@ internal sealed class GroupOffsets(
     /// </summary>
     public void DeleteOffsets(bool isExpiry)
     {
-        long beforeMs = isExpiry ? self.DeletionClockMs - settings.OffsetsRetentionMs : long.MinValue;
+        long beforeMs = isExpiry ? self.DeletionClockMs - self.Defaults.OffsetsRetentionMs : long.MinValue;
         foreach (CoordinatedGroup group in runtime.IsServing ? groups.All.ToArray() : [])
         {
             bool isEmpty = group.MembersCount == 0;

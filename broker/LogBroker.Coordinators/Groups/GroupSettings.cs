@@ -12,9 +12,6 @@ public sealed record GroupSettings
     /// </summary>
     public int? OffsetsSegmentBytes { get; init; }
 
-    /// <summary>How long offsets are kept after their group became empty, in milliseconds.</summary>
-    public long OffsetsRetentionMs { get; init; } = 7L * 24 * 3600 * 1000;
-
     /// <summary>Interval between checks for expired offsets, in milliseconds.</summary>
     public long OffsetsCheckMs { get; init; } = 10L * 60 * 1000;
 

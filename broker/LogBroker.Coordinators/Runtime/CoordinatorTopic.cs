@@ -87,7 +87,7 @@ internal sealed class CoordinatorTopic(
     /// <summary>Creates the topic if it is missing. Returns null on success; fails on a node that is not the controller.</summary>
     public async Task<BrokerError?> Create(CancellationToken cancellation)
     {
-        TopicInfo planned = plan.Topic(self.Settings.TopicDefaults, cluster.NodeCount);
+        TopicInfo planned = plan.Topic(self.Defaults.Topic, cluster.NodeCount);
         Result<bool> created = await controller.Run<bool>(cancellation, async () =>
         {
             if (Hosted is not null)

@@ -173,8 +173,8 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
 
         if (nowMs >= _expireAtMs)
         {
-            _expireAtMs = nowMs + Math.Clamp(_settings.IdExpiryMs, ExpiryCheckMsMin, ExpiryCheckMsMax);
-            long beforeMs = _self.DeletionClockMs - _settings.IdExpiryMs;
+            _expireAtMs = nowMs + Math.Clamp(_self.Defaults.TransactionalIdExpiryMs, ExpiryCheckMsMin, ExpiryCheckMsMax);
+            long beforeMs = _self.DeletionClockMs - _self.Defaults.TransactionalIdExpiryMs;
             TransactionalId[] expired =
                 [.. _store.All.Where(e => e is { WakeAtMs: long.MaxValue, Pending.Count: 0 } && e.State.UpdatedMs <= beforeMs)];
             foreach (TransactionalId entity in expired)

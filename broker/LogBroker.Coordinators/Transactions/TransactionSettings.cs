@@ -1,6 +1,6 @@
 namespace LogBroker.Coordinators;
 
-/// <summary>Limits and expiry for transactions. Immutable.</summary>
+/// <summary>Limits for transactions. Immutable.</summary>
 public sealed record TransactionSettings
 {
     /// <summary>Partitions of <c>__transaction_state</c> when it is created.</summary>
@@ -8,9 +8,6 @@ public sealed record TransactionSettings
 
     /// <summary>The longest transaction timeout that a producer may request, in milliseconds.</summary>
     public int TimeoutMsMax { get; init; } = 900_000;
-
-    /// <summary>How long an idle transactional id is kept, in milliseconds.</summary>
-    public long IdExpiryMs { get; init; } = 7L * 24 * 3600 * 1000;
 
     /// <summary>Maximum number of transactional ids per partition of the topic. Each has at most one open transaction.</summary>
     public int IdsPerPartitionMax { get; init; } = 200_000;

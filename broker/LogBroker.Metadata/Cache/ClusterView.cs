@@ -9,7 +9,7 @@ namespace LogBroker.Metadata;
 /// Reads need no lock, because each value is replaced as a whole; writes happen only under <see cref="ChangeLock"/>.
 /// Topics must not be reported as missing before the node has read the metadata: check <see cref="NotReady"/>.
 /// </summary>
-internal sealed class ClusterView
+internal sealed class ClusterView(NodeDefaults ownDefaults)
 {
     private volatile MetadataLog? _metadata;
     private HostedTopics _hosted = HostedTopics.None;
@@ -60,6 +60,13 @@ internal sealed class ClusterView
 
     /// <summary>The definitions of queues. Published after their topics, and before <see cref="AppliedOffset"/>.</summary>
     public QueueCatalog Queues { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = QueueCatalog.Empty;
+
+    /// <summary>The defaults in this node's configuration.</summary>
+    public NodeDefaults OwnDefaults { get; } = ownDefaults;
+
+    /// <summary>The defaults in force. Published before the topics that follow them.</summary>
+    public EffectiveDefaults Defaults { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } =
+        new(null, ownDefaults);
 
     /// <summary>The registered nodes. The array is replaced whenever one may have changed.</summary>
     public NodeRecord[] Nodes => Volatile.Read(ref _nodes);

@@ -61,6 +61,11 @@ internal sealed class MetadataFollower(
                     + "put its missing files back, or restore the data directory from a backup");
         }
 
+        if (self.IsStandalone && !logs.Space.IsFull && metadata.State.RecordsForDefaults(self.Id) is [_, ..] records)
+        {
+            _ = await metadata.Change(records, self.WallClockMs); // after a refusal, DefaultsCommands repeats it
+        }
+
         cluster.Metadata = metadata;
         cluster.Hosted = new HostedTopics([new HostedTopic(topic, [partition])]);
         hosting.RemoveLeftovers();

@@ -77,6 +77,8 @@ internal sealed class TopicHosting(
     {
         MetadataState state = cluster.Metadata.State;
         TopicCatalog catalog = state.Catalog;
+        cluster.Defaults = state.Defaults;
+        self.Defaults = state.Defaults.Values;
         cluster.MarkAboutToHost(catalog);
         foreach (HostedTopic gone in cluster.Hosted.Topics.Where(t => !t.Info.IsInternal && catalog.Find(t.Info.Id) is null).ToArray())
         {
@@ -120,6 +122,7 @@ internal sealed class TopicHosting(
         {
             HostedTopic? current = hosted.Find(topic.Name);
             bool affectsAllPartitions = !ReferenceEquals(current?.Info.Overrides, topic.Overrides)
+                || !ReferenceEquals(current?.Info.Config, topic.Config)
                 || current?.Info.PartitionCount != topic.PartitionCount;
             foreach (HostedPartition partition in current?.Partitions ?? [])
             {

@@ -13,7 +13,7 @@ namespace LogBroker.Metadata;
 /// </summary>
 internal sealed class Membership(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
-    ClusterView cluster, Controller controller, MetadataFollower metadata)
+    ClusterView cluster, Controller controller, MetadataFollower metadata, DefaultsCommands defaults)
 {
     private const int QueryTicks = 10;
     private const int RegisterTicks = 10;
@@ -70,7 +70,7 @@ internal sealed class Membership(
                 ControlLog.ForeignCluster(self.Log, offer.Cluster.ToString(), from.Node.Value, meta.ClusterId.ToString());
                 break;
             case NodeRegistration registration when registration.Node.Node == from.Node:
-                threads.Start(() => Register(registration.Node));
+                threads.Start(() => Register(registration));
                 break;
         }
     }
@@ -146,23 +146,25 @@ internal sealed class Membership(
             NodeRecord.Describe(settings.Version, self.Settings.KafkaAddress(), settings.SupportedFeatures)
                 + self.Settings.Listeners().Words);
         record = record.WithSettingDigests(settings.SettingDigests);
-        if (cluster.Nodes.Contains(record))
+        if (cluster.Nodes.Contains(record) && !defaults.IsReportDue)
         {
             return;
         }
 
+        var registration = new NodeRegistration(record) { Defaults = defaults.Own };
         if (controllerNode == self.Id)
         {
-            threads.Start(() => Register(record));
+            threads.Start(() => Register(registration));
         }
         else
         {
-            peers.Send(controllerNode, new NodeRegistration(record));
+            peers.Send(controllerNode, registration);
         }
     }
 
-    private async Task Register(NodeRecord record)
+    private async Task Register(NodeRegistration registration)
     {
+        NodeRecord record = registration.Node;
         if (Interlocked.Exchange(ref _isRegistering, 1) != 0)
         {
             return; // the node will retry
@@ -175,13 +177,12 @@ internal sealed class Membership(
                 cluster.PublishNodes();
                 bool isMember = cluster.MemberList.Has(record.Node)
                     && !cluster.Removed.Contains(new RemovedDirectory(record.Node, record.Directory));
-                if (!isMember || cluster.Metadata.State.Node(record.Node) == record)
+                if (!isMember)
                 {
                     return true;
                 }
 
-                BrokerError? error = await controller.Commit(new MetadataRecord.NodeRegistered(record));
-                cluster.PublishNodes();
+                BrokerError? error = await Commit(record) ?? await defaults.Store(registration);
                 return error is null ? true : error;
             });
         }
@@ -189,6 +190,26 @@ internal sealed class Membership(
         {
             Volatile.Write(ref _isRegistering, 0);
         }
+    }
+
+    private async Task<BrokerError?> Commit(NodeRecord record)
+    {
+        MetadataState state = cluster.Metadata.State;
+        NodeRecord? earlier = state.Node(record.Node);
+        if (earlier == record)
+        {
+            return null;
+        }
+
+        List<MetadataRecord> records = [new MetadataRecord.NodeRegistered(record)];
+        if (earlier?.Supports(ClusterFeature.Defaults) == false && state.Defaults.Stored is { } stored)
+        {
+            records.Add(new MetadataRecord.DefaultsChanged(stored)); // that node may have written a snapshot without them
+        }
+
+        BrokerError? error = await controller.Commit(records);
+        cluster.PublishNodes();
+        return error;
     }
 
     /// <summary>Bootstraps on the lowest node once all configured peers have recently reported an empty directory (R27).</summary>

@@ -35,7 +35,7 @@ internal sealed record ArchiveCatalog
         return MarkedIfCompacted(topic);
     }
 
-    /// <summary>A compacted topic may have backups. It may be compacted by the node's defaults alone.</summary>
+    /// <summary>A compacted topic may have backups. It may be compacted by the defaults alone.</summary>
     public static TopicInfo MarkedIfCompacted(TopicInfo topic) => topic.Config.IsCompacted && !topic.Archive.MayHaveObjects
         ? topic with { Archive = topic.Archive with { MayHaveObjects = true } }
         : topic;

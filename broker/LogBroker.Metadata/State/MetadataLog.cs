@@ -35,7 +35,7 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
     public int BatchBytesMax => Math.Min(Limits.BatchBytesDefault, replica.Topic.Config.AppendBytesMax);
 
     private MetadataReplay Replay { get; init; } =
-        new(new MetadataState(settings.TopicDefaults, replica.Topic), settings.SupportedFeatures);
+        new(new MetadataState(NodeDefaults.Of(settings), replica.Topic), settings.SupportedFeatures);
 
     /// <summary>The same state, continuing from another replica of the log.</summary>
     public MetadataLog With(PartitionReplica other) => new(other, threads, settings) { Replay = Replay };

@@ -14,6 +14,7 @@ namespace LogBroker.Metadata;
 ///   u8 version = 1 | u8 kind, then by kind:
 ///   1 topic created        16 bytes topic id | name | i32 partitions | i16 replication factor | config overrides | request id
 ///   2 config changed       16 bytes topic id | all config overrides from now on
+///     defaults changed     i64 -1 | i64 -1, in place of the topic id | config: the entries of ClusterDefaults. 0.6.0 ignores it
 ///   3 partitions added     16 bytes topic id | i32 total partitions
 ///   4 topic deleted        16 bytes topic id
 ///     removal finished     i64 -1 | i64 offset, in place of the topic id
@@ -49,6 +50,8 @@ public abstract record MetadataRecord
 
     /// <summary>The first half of no topic's id: a random id has its version there.</summary>
     private const long NoTopic = -1;
+
+    private static readonly TopicId AllTopics = new(Guid.AllBitsSet);
 
     private enum Kind : byte
     {
@@ -90,6 +93,9 @@ public abstract record MetadataRecord
 
     /// <summary>Replaces all configuration overrides of a topic.</summary>
     public sealed record ConfigChanged(TopicId Id, IReadOnlyDictionary<string, string> Overrides) : MetadataRecord;
+
+    /// <summary>Replaces the cluster's defaults.</summary>
+    public sealed record DefaultsChanged(ClusterDefaults Defaults) : MetadataRecord;
 
     /// <summary>Raises a topic's partition count to this total.</summary>
     public sealed record PartitionsAdded(TopicId Id, int Partitions) : MetadataRecord;
@@ -184,6 +190,11 @@ public abstract record MetadataRecord
                 bytes.WriteByte((byte)Kind.ConfigChanged);
                 WriteId(bytes, changed.Id);
                 WriteConfig(bytes, changed.Overrides);
+                break;
+            case DefaultsChanged defaults:
+                bytes.WriteByte((byte)Kind.ConfigChanged);
+                WriteId(bytes, AllTopics);
+                WriteConfig(bytes, defaults.Defaults.ToEntries());
                 break;
             case PartitionsAdded added:
                 bytes.WriteByte((byte)Kind.PartitionsAdded);
@@ -351,7 +362,7 @@ public abstract record MetadataRecord
         {
             Kind.TopicCreated => new TopicCreated(
                 reader.Id(), reader.String(), reader.Int32(), reader.Int16(), reader.Config(), reader.String()),
-            Kind.ConfigChanged => new ConfigChanged(reader.Id(), reader.Config()),
+            Kind.ConfigChanged => ReadConfigChange(ref reader),
             Kind.PartitionsAdded => new PartitionsAdded(reader.Id(), reader.Int32()),
             Kind.TopicDeleted => ReadDeletion(ref reader),
             Kind.ProducerIdBlock => new ProducerIdBlock(new ProducerId(reader.Int64()), reader.Int32()),
@@ -408,6 +419,12 @@ public abstract record MetadataRecord
         {
             return new BrokerError(ErrorCode.CorruptBatch, $"a change of {subject} cannot be read: {e.Message}");
         }
+    }
+
+    private static MetadataRecord ReadConfigChange(ref Reader reader)
+    {
+        TopicId id = reader.Id();
+        return id == AllTopics ? new DefaultsChanged(ClusterDefaults.FromEntries(reader.Config())) : new ConfigChanged(id, reader.Config());
     }
 
     private static MetadataRecord ReadDeletion(ref Reader reader)

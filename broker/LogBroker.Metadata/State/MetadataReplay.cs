@@ -38,12 +38,12 @@ internal sealed class MetadataReplay(MetadataState state, IReadOnlyList<ClusterF
 
     /// <summary>Begins with the state before the first record, to read a log or a backup that no replica has open.</summary>
     public static MetadataReplay Begin(
-        TopicConfig topicDefaults, int segmentBytes, IReadOnlyList<FormedVoter> voters, IReadOnlyList<ClusterFeature> features) =>
-        new(new MetadataState(topicDefaults, MetadataPartition.TopicWith(segmentBytes, voters)), features);
+        NodeDefaults defaults, int segmentBytes, IReadOnlyList<FormedVoter> voters, IReadOnlyList<ClusterFeature> features) =>
+        new(new MetadataState(defaults, MetadataPartition.TopicWith(segmentBytes, voters)), features);
 
     /// <summary>As the other overload, with a node's settings.</summary>
     public static MetadataReplay Begin(NodeSettings node, IReadOnlyList<FormedVoter> voters) =>
-        Begin(node.TopicDefaults, node.MetadataSegmentBytes, voters, node.SupportedFeatures);
+        Begin(NodeDefaults.Of(node), node.MetadataSegmentBytes, voters, node.SupportedFeatures);
 
     /// <summary>Applies a log's records up to a limit. Returns an error if one is unreadable.</summary>
     public BrokerError? Apply(PartitionLog log, Offset limit)

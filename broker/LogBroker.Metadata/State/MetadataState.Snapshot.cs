@@ -31,6 +31,7 @@ public sealed partial class MetadataState
         Access = _access.ToSnapshot(),
         Archive = ArchiveToSnapshot(),
         Registry = _schemas?.ToSnapshot(),
+        Defaults = { Defaults.Stored?.ToEntries() ?? ImmutableSortedDictionary<string, string>.Empty },
     }.ToByteArray();
 
     /// <summary>Returns the state that a snapshot has, with the same node settings as this one.</summary>
@@ -48,7 +49,7 @@ public sealed partial class MetadataState
             return new BrokerError(ErrorCode.CorruptBatch, $"a snapshot cannot be read: {e.Message}");
         }
 
-        var state = new MetadataState(topicDefaults, MetadataTopic);
+        var state = new MetadataState(ownDefaults, MetadataTopic);
         return state.Load(stored, features) is { } error ? error : state;
     }
 
@@ -77,6 +78,7 @@ public sealed partial class MetadataState
         _schemas = stored.Registry is { } registry ? SchemaCatalog.FromSnapshot(registry) : null;
         NextProducerId = new ProducerId(stored.NextProducerId);
         MoveBytesPerSecond = stored.MoveBytesPerSecond;
+        Defaults = new EffectiveDefaults(stored.Defaults.Count > 0 ? ClusterDefaults.FromEntries(stored.Defaults) : null, ownDefaults);
         LoadNodes(stored.Nodes);
         LoadTopics(stored);
         LoadArchive(stored.Archive);
@@ -95,7 +97,7 @@ public sealed partial class MetadataState
         foreach (Stored.Topic topic in stored.Topics.Skip(1))
         {
             _names.Add(topic.Name);
-            Put(ArchiveCatalog.MarkedIfCompacted(TopicSnapshotCodec.Read(topic, Effective(topic.Overrides), founders)));
+            Put(ArchiveCatalog.MarkedIfCompacted(TopicSnapshotCodec.Read(topic, Defaults.ConfigOf(topic.Name, topic.Overrides), founders)));
         }
 
         Deleted = stored.DeletedTopics.ToImmutableDictionary(

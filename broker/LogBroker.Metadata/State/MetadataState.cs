@@ -6,12 +6,13 @@ namespace LogBroker.Metadata;
 
 /// <summary>
 /// The state built from <c>__cluster_metadata</c>. Applying is deterministic: the same records give the same state on every
-/// node. A record that refers to a topic that does not exist changes nothing. Not thread-safe: only the metadata log changes it.
+/// node, apart from <see cref="EffectiveDefaults"/>. A record that refers to a topic that does not exist changes nothing.
+/// Not thread-safe: only the metadata log changes it.
 /// Whatever records set must also be in a snapshot; <c>MetadataSnapshotTests</c> compares all fields.
 /// </summary>
-/// <param name="topicDefaults">The configuration of topics where they do not override it.</param>
+/// <param name="ownDefaults">The defaults in this node's configuration.</param>
 /// <param name="metadataTopic">The topic of the metadata log itself, placed on the nodes that bootstrapped the cluster.</param>
-public sealed partial class MetadataState(TopicConfig topicDefaults, TopicInfo metadataTopic)
+public sealed partial class MetadataState(NodeDefaults ownDefaults, TopicInfo metadataTopic)
 {
     private readonly Dictionary<TopicId, TopicInfo> _topics = [];
     private readonly HashSet<string> _names = new(StringComparer.Ordinal);
@@ -128,6 +129,9 @@ public sealed partial class MetadataState(TopicConfig topicDefaults, TopicInfo m
             case MetadataRecord.MovesThrottled throttled:
                 MoveBytesPerSecond = throttled.BytesPerSecond;
                 break;
+            case MetadataRecord.DefaultsChanged defaults:
+                ApplyDefaults(defaults.Defaults);
+                break;
             case MetadataRecord.AccessChanged access:
                 _access = _access.With(access.Changes);
                 break;
@@ -186,9 +190,9 @@ public sealed partial class MetadataState(TopicConfig topicDefaults, TopicInfo m
                     created.Partitions,
                     created.ReplicationFactor,
                     created.Overrides,
-                    Effective(created.Overrides),
+                    Defaults.ConfigOf(created.Name, created.Overrides),
                     created.RequestId);
-                Put(ArchiveCatalog.Configured(PlaceOnFounders(first), offset));
+                Put(ArchiveCatalog.Configured(PlaceOnFounders(WithDefaultCodec(first)), offset));
                 if (Archive.Pending is { } restored)
                 {
                     ApplyToArchive(new() { Topic = restored });
@@ -196,10 +200,10 @@ public sealed partial class MetadataState(TopicConfig topicDefaults, TopicInfo m
 
                 break;
             case MetadataRecord.ConfigChanged changed when _topics.TryGetValue(changed.Id, out TopicInfo? topic):
-                TopicConfig config = Effective(changed.Overrides);
+                TopicConfig config = Defaults.ConfigOf(topic.Name, changed.Overrides);
                 long mirrorChangedAtMs = config.MirrorSource == topic.Config.MirrorSource ? topic.MirrorChangedAtMs : timeMs;
-                Put(ArchiveCatalog.Configured(
-                    topic with { Overrides = changed.Overrides, Config = config, MirrorChangedAtMs = mirrorChangedAtMs }, offset));
+                TopicInfo configured = topic with { Overrides = changed.Overrides, Config = config, MirrorChangedAtMs = mirrorChangedAtMs };
+                Put(ArchiveCatalog.Configured(WithDefaultCodec(configured), offset));
                 Archive = Archive.After(topic, _topics[topic.Id], offset, timeMs);
                 break;
             case MetadataRecord.RecompressionEnabled enabled when _topics.TryGetValue(enabled.Id, out TopicInfo? topic):
@@ -244,25 +248,6 @@ public sealed partial class MetadataState(TopicConfig topicDefaults, TopicInfo m
 
         _topics[topic.Id] = topic;
         _catalog = null;
-    }
-
-    /// <summary>
-    /// Overrides were validated at commit. One that a later version rejects falls back to the default, so the broker still starts.
-    /// </summary>
-    private TopicConfig Effective(IReadOnlyDictionary<string, string> overrides)
-    {
-        TopicConfig config = topicDefaults;
-        foreach ((string key, string value) in overrides)
-        {
-            if (TopicConfigKeys.Find(key)?.Apply(config, value) is { IsOk: true } applied)
-            {
-                config = applied.Value;
-            }
-        }
-
-        // The node's defaults may have changed to what an archived topic cannot have (A2 in docs/internals/archive.md).
-        TopicCleanup cleanup = config.Cleanup & ~TopicCleanup.Compact;
-        return config.IsArchived ? config with { Durability = TopicDurability.Fsync, Cleanup = cleanup } : config;
     }
 }
 

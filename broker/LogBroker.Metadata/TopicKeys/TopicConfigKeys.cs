@@ -231,6 +231,11 @@ public static class TopicConfigKeys
         return errors.Count == 0 ? config : InvalidConfig(errors);
     }
 
+    /// <summary>The keys that make <paramref name="other"/> equal to <paramref name="config"/>, with their values.</summary>
+    public static Dictionary<string, string> Differences(TopicConfig config, TopicConfig other) => All
+        .Where(key => key.Show(config) != key.Show(other) && key.Apply(other, key.Show(config)).IsOk)
+        .ToDictionary(key => key.Key, key => key.Show(config));
+
     /// <summary>The key of this name, or null.</summary>
     public static TopicConfigKey? Find(string key) => All.FirstOrDefault(k => k.Key == key);
 

@@ -125,7 +125,8 @@ internal static class TopicKeyTypes
                 cleanup |= one;
             }
 
-            return Keep(config with { Cleanup = cleanup }, key, string.Join(',', words.Distinct()), NameOf(cleanup));
+            return Keep(
+                config with { Cleanup = cleanup, IsCompactionPaused = false }, key, string.Join(',', words.Distinct()), NameOf(cleanup));
         },
         config => config.VerbatimSettings.GetValueOrDefault(key) ?? NameOf(config.Cleanup))
     {

@@ -12,9 +12,9 @@ internal static class TopicChecks
 
     /// <summary>The topic that a command asks for, without an id yet; counts of 0 become the defaults.</summary>
     /// <param name="command">The request.</param>
-    /// <param name="settings">Defaults and limits.</param>
+    /// <param name="defaults">The cluster's defaults.</param>
     /// <param name="nodes">Nodes that can hold replicas.</param>
-    public static Result<TopicInfo> Plan(CreateTopicCommand command, NodeSettings settings, int nodes)
+    public static Result<TopicInfo> Plan(CreateTopicCommand command, DefaultValues defaults, int nodes)
     {
         if (TopicName.Check(command.Name) is { } badName)
         {
@@ -26,7 +26,7 @@ internal static class TopicChecks
             return PartitionErrors.Internal(command.Name);
         }
 
-        int partitions = command.Partitions == 0 ? settings.PartitionsDefault : command.Partitions;
+        int partitions = command.Partitions == 0 ? defaults.Partitions : command.Partitions;
         if (partitions is < 1 or > Limits.PartitionsPerTopicMax)
         {
             return OutOfRange(ErrorCode.InvalidPartitions, "partitions", partitions, 1, Limits.PartitionsPerTopicMax, "");
@@ -51,10 +51,17 @@ internal static class TopicChecks
                 ErrorCode.InvalidArgument, $"request_id {ShownValue.Of(command.RequestId)} is longer than {RequestIdBytesMax} bytes");
         }
 
-        Result<TopicConfig> config = TopicConfigKeys.Resolve(settings.TopicDefaults, command.Config);
+        var overrides = command.Config.ToDictionary();
+        Result<TopicConfig> config = TopicConfigKeys.Resolve(defaults.Topic, overrides);
+        bool mayBeArchived = config is { IsOk: true, Value: { IsCompacted: false, Durability: TopicDurability.Fsync } };
+        if (defaults.ArchivesNewTopics && mayBeArchived && overrides.TryAdd(ArchiveTopicKeys.Enable, "true"))
+        {
+            config = TopicConfigKeys.Resolve(defaults.Topic, overrides);
+        }
+
         return config.IsOk
             ? new TopicInfo(
-                command.Name, default, partitions, replicas, Normalize(command.Config, config.Value), config.Value, command.RequestId)
+                command.Name, default, partitions, replicas, Normalize(overrides, config.Value), config.Value, command.RequestId)
             : config.Error;
     }
 

@@ -21,7 +21,7 @@ internal sealed class TopicCommands(
         }
 
         // Count members, not only the nodes registered so far, so that a topic created early gets all its replicas.
-        Result<TopicInfo> planned = TopicChecks.Plan(command, self.Settings, cluster.NodeCount);
+        Result<TopicInfo> planned = TopicChecks.Plan(command, self.Defaults, cluster.NodeCount);
         if (!planned.IsOk)
         {
             return planned.Error;
@@ -192,7 +192,7 @@ internal sealed class TopicCommands(
             }
 
             HostedTopic topic = found.Value;
-            Result<TopicInfo> planned = TopicChecks.PlanConfig(topic.Info, command, self.Settings.TopicDefaults);
+            Result<TopicInfo> planned = TopicChecks.PlanConfig(topic.Info, command, cluster.Metadata.State.Defaults.Values.Topic);
             if (planned.IsOk)
             {
                 planned = TopicSettingEffects.Apply(planned.Value, command.Set, self.Settings.HasArchive);

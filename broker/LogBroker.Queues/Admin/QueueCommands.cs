@@ -64,7 +64,7 @@ internal sealed class QueueCommands(
     {
         const int HeaderBytes = 64 * 1024;
         int bytesMax = queue.Topics.Max(topic => node.Cluster.Hosted.Catalog.Find(topic.Id)?.Config.BatchBytesMax)
-            ?? node.Self.Settings.TopicDefaults.BatchBytesMax;
+            ?? node.Self.Defaults.Topic.BatchBytesMax;
         var config = new Dictionary<string, string>
         {
             ["cleanup.policy"] = "delete",

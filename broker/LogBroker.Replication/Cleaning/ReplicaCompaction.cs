@@ -55,7 +55,7 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
     });
 
     /// <summary>A compaction stores when its tombstones expire, so it needs the time.</summary>
-    private bool CanCompact => replica.Context.IsHealthy && replica.Self.Clock.Estimate.IsKnown;
+    private bool CanCompact => replica.Context.IsHealthy && replica.Self.Clock.Estimate.IsKnown && !replica.Topic.Config.IsCompactionPaused;
 
     private CompactionPlan? Plan()
     {

@@ -25,8 +25,11 @@ public readonly record struct ClusterFeature(string Name)
     /// <summary>In use once the metadata log may begin with a snapshot (R51).</summary>
     public static ClusterFeature Snapshots { get; } = new("snapshots");
 
+    /// <summary>In use once a default was set, or a node relies on a stored one that its configuration lacks.</summary>
+    public static ClusterFeature Defaults { get; } = new("defaults");
+
     /// <summary>
-    /// The features of 0.6.0. The handshake refuses a peer that lacks one, so nothing waits for them, and only the five above are marked
+    /// The features of 0.6.0. The handshake refuses a peer that lacks one, so nothing waits for them, and only five of them are marked
     /// as in use. Nodes of 0.6.0 need all names advertised, and ask the controller to mark the others too.
     /// </summary>
     public static IReadOnlyList<ClusterFeature> Baseline { get; } =
@@ -38,7 +41,7 @@ public readonly record struct ClusterFeature(string Name)
     ];
 
     /// <summary>The features that this version supports. A new one is added here.</summary>
-    public static IReadOnlyList<ClusterFeature> All { get; } = [.. Baseline];
+    public static IReadOnlyList<ClusterFeature> All { get; } = [.. Baseline, Defaults];
 
     /// <summary>The message for a node that lacks a feature of <see cref="Baseline"/>.</summary>
     public static string UpgradeAdvice(NodeId node) =>

@@ -30,6 +30,9 @@ internal sealed class LocalNode(TimeProvider time, bool hasPeers = false)
 
     public required ILogger Log { get; init; }
 
+    /// <summary>The cluster's defaults, as of the applied metadata.</summary>
+    public DefaultValues Defaults { get => Volatile.Read(ref field) ?? Settings.Defaults; set => Volatile.Write(ref field, value); }
+
     public TimeProvider Time => time;
 
     public ClusterClock Clock { get; } = new(hasPeers ? ClockBasis.None : ClockBasis.Own);

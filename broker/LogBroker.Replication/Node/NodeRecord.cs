@@ -21,7 +21,7 @@ public sealed record NodeRecord(
     private const string ReadsWord = "reads=";
     private const string SameWord = "same=";
 
-    /// <summary>All versions refuse a registration with a longer text.</summary>
+    /// <summary>A controller of 0.6.0 refuses a registration with a longer text.</summary>
     private const int AboutCharsMax = 512;
 
     /// <summary>Its software version.</summary>

@@ -1,5 +1,4 @@
 using LogBroker.Protocol;
-using LogBroker.Storage;
 
 namespace LogBroker.Replication;
 
@@ -12,11 +11,11 @@ public abstract record NodeSettings
     /// <summary>The last 64 bits of a new id.</summary>
     public long NewRandomNumber() => BitConverter.ToInt64(NewId().ToByteArray(), 8);
 
-    /// <summary>Default partition count of a new topic.</summary>
-    public int PartitionsDefault { get; init; } = 3;
+    /// <summary>The defaults in this node's configuration. <see cref="LocalNode.Defaults"/> has those that are in force.</summary>
+    public DefaultValues Defaults { get; init; } = new();
 
-    /// <summary>Configuration of topics where they do not override it.</summary>
-    public TopicConfig TopicDefaults { get; init; } = new();
+    /// <summary>The configured keys of <see cref="Defaults"/>. Only those with their built-in value need be listed.</summary>
+    public IReadOnlyCollection<string> ExplicitDefaults { get; init; } = [];
 
     /// <summary>Size of a segment of the metadata log in bytes.</summary>
     public int MetadataSegmentBytes { get; init; } = 16 * 1024 * 1024;

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using LogBroker.Protocol;
 using LogBroker.Raft;
 using LogBroker.Storage;
@@ -90,7 +91,11 @@ public sealed record ClusterOffered(ClusterId Cluster, IReadOnlyList<FormedVoter
 public sealed record MemberListUpdate(ClusterMembers Members) : PeerMessage;
 
 /// <summary>Registers a node with the controller; repeated until the metadata contains the registration.</summary>
-public sealed record NodeRegistration(NodeRecord Node) : PeerMessage;
+public sealed record NodeRegistration(NodeRecord Node) : PeerMessage
+{
+    /// <summary>The cluster's defaults that the node has in its configuration; null from a node of 0.6.0.</summary>
+    public ImmutableSortedDictionary<string, string>? Defaults { get; init; }
+}
 
 /// <summary>Asks the controller to create the offsets topic if it is missing; repeated until it exists.</summary>
 public sealed record OffsetsTopicRequest : PeerMessage;

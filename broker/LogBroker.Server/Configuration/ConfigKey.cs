@@ -69,6 +69,9 @@ internal sealed record ConfigKey(string Name, ConfigType Type, string Default, s
     /// <summary>The per-topic setting whose default this key sets, such as <c>retention.ms</c>; or null.</summary>
     public string? TopicKey { get; init; }
 
+    /// <summary>The cluster's default that this key configures, as <c>logbroker cluster config</c> names it; or null.</summary>
+    public string? DefaultKey { get; init; }
+
     /// <summary>Puts the key's number into the broker's settings; null for a key that is read elsewhere.</summary>
     public Func<BrokerSettings, long, BrokerSettings>? Sets { get; init; }
 

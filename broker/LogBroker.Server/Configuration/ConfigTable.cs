@@ -171,7 +171,7 @@ internal static class ConfigTable
 
     public static readonly ConfigKey TopicPartitions = new("TopicDefaults:Partitions", ConfigType.Integer, "3",
         "The default partition count of a new topic.")
-    { Min = 1, Max = Limits.PartitionsPerTopicMax, Sets = (s, n) => s with { PartitionsDefault = (int)n } };
+    { Min = 1, Max = Limits.PartitionsPerTopicMax, DefaultKey = DefaultKeys.Partitions };
 
     public static readonly ConfigKey TopicRetentionTime = Topic("TopicDefaults:RetentionTime", ConfigType.Duration, "retention.ms");
     public static readonly ConfigKey TopicRetentionBytes = Topic("TopicDefaults:RetentionBytes", ConfigType.Bytes, "retention.bytes");
@@ -202,6 +202,11 @@ internal static class ConfigTable
     public static readonly ConfigKey TopicDurability =
         Topic("TopicDefaults:Durability", ConfigType.Choice, "durability") with { Choices = ["fsync", "memory"] };
 
+    public static readonly ConfigKey TopicArchive = new("TopicDefaults:RemoteStorage", ConfigType.Flag, "false",
+        "Whether a new topic gets remote.storage.enable=true, unless it is compacted, internal or has durability=memory. It needs "
+        + "Archive:Url.")
+    { DefaultKey = DefaultKeys.ArchivesNewTopics };
+
     public static readonly ConfigKey KafkaAutoCreateTopics = new("Kafka:AutoCreateTopics", ConfigType.Flag, "true",
         "Whether a topic that a Kafka client requests is created when it does not exist. Kafka calls this auto.create.topics.enable.");
 
@@ -213,7 +218,7 @@ internal static class ConfigTable
     public static readonly ConfigKey GroupsOffsetsRetention = new("Groups:OffsetsRetention", ConfigType.Duration, "7d",
         "How long committed offsets are kept after their group lost its last member, or after the commit if that is later. In a group "
         + "with members, only offsets of unsubscribed topics expire.")
-    { Min = 60_000, Sets = (s, n) => s with { Groups = s.Groups with { OffsetsRetentionMs = n } } };
+    { Min = 60_000, DefaultKey = DefaultKeys.OffsetsRetention };
 
     public static readonly ConfigKey GroupsMaxMembers = new("Groups:MaxMembers", ConfigType.Integer, "5000",
         "The maximum number of members in a group; further members get GROUP_FULL.")
@@ -343,7 +348,7 @@ internal static class ConfigTable
         .. ArchiveConfigKeys.All,
         TopicPartitions, TopicRetentionTime, TopicRetentionBytes, TopicCleanupPolicy, TopicDeleteRetention, TopicMinDirtyRatio,
         TopicMinCompactionLag, TopicMaxCompactionLag, TopicTableTtl, TopicMaxBatchBytes, TopicTimestampType, TopicDurability,
-        KafkaAutoCreateTopics,
+        TopicArchive, KafkaAutoCreateTopics,
         GroupsOffsetsPartitions, GroupsOffsetsRetention, GroupsMaxMembers,
         GroupsMinTimeout, GroupsMaxTimeout, GroupsSessionTimeout, GroupsRebalanceTimeout, GroupsInitialRebalanceDelay,
         .. TransactionKeys.All,
@@ -371,6 +376,6 @@ internal static class ConfigTable
             ConfigType.Duration => HumanUnits.OfMilliseconds(long.Parse(shown, CultureInfo.InvariantCulture)),
             _ => shown,
         };
-        return new ConfigKey(name, type, shown, key.Documentation) { TopicKey = topicKey };
+        return new ConfigKey(name, type, shown, key.Documentation) { TopicKey = topicKey, DefaultKey = topicKey };
     }
 }

@@ -1,3 +1,5 @@
+using LogBroker.Metadata;
+
 namespace LogBroker.Server.Configuration;
 
 /// <summary>The configuration keys of transactions.</summary>
@@ -14,7 +16,7 @@ internal static class TransactionKeys
 
     public static readonly ConfigKey IdExpiry = new("Transactions:IdExpiry", ConfigType.Duration, "7d",
         "How long a transactional id without transactions is kept.")
-    { Min = 60_000, Sets = (s, n) => s with { Transactions = s.Transactions with { IdExpiryMs = n } } };
+    { Min = 60_000, DefaultKey = DefaultKeys.TransactionalIdExpiry };
 
     public static ConfigKey[] All => [Partitions, MaxTimeout, IdExpiry];
 }

@@ -28,7 +28,7 @@ internal sealed class ConsoleHost(BrokerOptions options, Authenticator auth, Fun
         options.Security.DefaultListener.Security is { AllowsAnonymous: false } security ? security.Accepted(auth.Options.Methods) : [];
 
     public IEnumerable<(string Key, string Value, string Documentation)> OptionalTopicSettings =>
-        TopicConfigKeys.Optional.Select(key => (key.Key, key.Show(options.TopicDefaults), key.Documentation));
+        TopicConfigKeys.Optional.Select(key => (key.Key, key.Show(options.Defaults.Topic), key.Documentation));
 
     /// <summary>Loads the console. Not inlined, because compiling the caller would then load the console assembly.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]

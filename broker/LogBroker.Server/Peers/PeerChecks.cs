@@ -9,6 +9,9 @@ internal static class PeerChecks
     /// <summary>The longest text in a message.</summary>
     public const int TextCharsMax = ListenerPort.RegisteredCharsMax;
 
+    /// <summary>The longest <c>NodeRecord.About</c>: the most that listeners may take, and as much for the features.</summary>
+    public const int AboutCharsMax = 2 * TextCharsMax;
+
     /// <summary>Validates an epoch. 0 is allowed: it is the epoch of an empty log.</summary>
     public static Epoch Epoch(int epoch) => epoch >= 0 ? new Epoch(epoch) : throw PeerViolation.Create($"epoch {epoch}");
 
@@ -47,8 +50,8 @@ internal static class PeerChecks
         ? items
         : throw PeerViolation.Create($"{field} of {items.Count} > {max} entries");
 
-    /// <summary>A text of at most <see cref="TextCharsMax"/> characters.</summary>
-    public static string Text(string text, string field) => text.Length <= TextCharsMax
+    /// <summary>A text of limited length.</summary>
+    public static string Text(string text, string field, int charsMax = TextCharsMax) => text.Length <= charsMax
         ? text
-        : throw PeerViolation.Create($"{field} of {text.Length} > {TextCharsMax} characters");
+        : throw PeerViolation.Create($"{field} of {text.Length} > {charsMax} characters");
 }

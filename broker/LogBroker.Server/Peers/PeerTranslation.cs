@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Google.Protobuf;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
@@ -47,7 +48,8 @@ internal static class PeerTranslation
             ClusterId = reply.Cluster is { } cluster ? ToWire(cluster.Value) : ByteString.Empty,
         }),
         ClusterOffered offered => new PeerFrame(PeerFrameKind.ClusterOffered, message, ToWire(offered)),
-        NodeRegistration registration => new PeerFrame(PeerFrameKind.Registration, message, ToWire(registration.Node)),
+        NodeRegistration registration =>
+            new PeerFrame(PeerFrameKind.Registration, message, ToWire(registration.Node, registration.Defaults)),
         MemberListUpdate report => new PeerFrame(PeerFrameKind.Roster, message, MemberListTranslation.ToWire(report.Members)),
         VotersReport report => new PeerFrame(PeerFrameKind.VotersTold, message, MoveTranslation.ToWire(report)),
         LoadsQuery request => new PeerFrame(
@@ -95,7 +97,7 @@ internal static class PeerTranslation
             : throw PeerViolation.Create($"the feature {PeerChecks.Text(requested.Feature, "feature")}"),
         Wire.FormingAnswered reply => new BootstrapReport(reply.Empty, OptionalCluster(reply.ClusterId)),
         Wire.ClusterOffered offered => ToMessage(offered),
-        Wire.Registration registration => new NodeRegistration(ToMessage(registration)),
+        Wire.Registration registration => new NodeRegistration(ToMessage(registration)) { Defaults = ToDefaults(registration.Defaults) },
         Wire.Roster members => new MemberListUpdate(MemberListTranslation.ToMemberList(members)),
         Wire.VotersTold told => MoveTranslation.ToMessage(told),
         Wire.LoadsAsked request => new LoadsQuery(request.Round, request.OnlyMoving),
@@ -287,7 +289,7 @@ internal static class PeerTranslation
     private static ClusterOffered ToMessage(Wire.ClusterOffered offered) => new(
         new ClusterId(Id(offered.ClusterId, "cluster_id")), MemberListTranslation.ToVoters(offered.FormedWith));
 
-    private static Wire.Registration ToWire(NodeRecord node) => new()
+    private static Wire.Registration ToWire(NodeRecord node, IDictionary<string, string>? defaults) => new()
     {
         NodeId = node.Node.Value,
         DirectoryId = ToWire(node.Directory.Value),
@@ -295,7 +297,20 @@ internal static class PeerTranslation
         PeerAddress = node.PeerAddress,
         Rack = node.Rack,
         Version = node.About,
+        Defaults = defaults is null ? null : new() { Values = { defaults } },
     };
+
+    private static ImmutableSortedDictionary<string, string>? ToDefaults(Wire.Registration.Types.Defaults? defaults)
+    {
+        const int DefaultsMax = 100;
+        if (defaults?.Values.Count > DefaultsMax)
+        {
+            throw PeerViolation.Create($"{defaults.Values.Count} > {DefaultsMax} defaults");
+        }
+
+        return defaults?.Values.ToImmutableSortedDictionary(
+            pair => PeerChecks.Text(pair.Key, "defaults"), pair => PeerChecks.Text(pair.Value, "defaults"), StringComparer.Ordinal);
+    }
 
     private static NodeRecord ToMessage(Wire.Registration node) => new(
         PeerChecks.Node(node.NodeId),
@@ -303,5 +318,5 @@ internal static class PeerTranslation
         PeerChecks.Text(node.ClientAddress, "client_address"),
         PeerChecks.Text(node.PeerAddress, "peer_address"),
         PeerChecks.Text(node.Rack, "rack"),
-        PeerChecks.Text(node.Version, "version"));
+        PeerChecks.Text(node.Version, "version", PeerChecks.AboutCharsMax));
 }

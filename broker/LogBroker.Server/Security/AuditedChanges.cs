@@ -30,6 +30,12 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
         $"configured topic {command.Name}: "
             + string.Join(", ", command.Set.Select(set => $"{set.Key}={set.Value}").Concat(command.Unset.Select(key => $"unset {key}"))));
 
+    public async Task<Result<DefaultsPlan>> ChangeDefaults(DefaultsChange change) => Audit(
+        await broker.Defaults.Change(change, cancellation),
+        change.ValidateOnly,
+        "configured the cluster's defaults: "
+            + string.Join(", ", change.Set.Select(set => $"{set.Key}={set.Value}").Concat(change.Unset.Select(key => $"unset {key}"))));
+
     public async Task<Result<TopicDescription>> AddPartitions(AddPartitionsCommand command) => Audit(
         await broker.AddPartitions(command, cancellation),
         command.ValidateOnly,

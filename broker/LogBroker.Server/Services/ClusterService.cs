@@ -34,6 +34,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         table.Unary(ClusterMethods.ListClusterPartitions, ListClusterPartitions);
         table.Unary(ClusterMethods.TransferLeader, TransferLeader);
         table.Unary(ClusterMethods.SetNodeDraining, SetNodeDraining);
+        new DefaultsMethods(broker).AddTo(table);
         new ScrubMethods(broker).AddTo(table);
         new ReassignmentMethods(broker, _recent).AddTo(table);
         table.Unary(ClusterMethods.RecoverPartition, new RecoverPartitionMethod(broker).Handle);
@@ -150,6 +151,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         response.Problems.Add(problems);
         response.OpenPorts.Add(facts.InsecurePorts);
         response.DifferingSettings.Add(SharedSettings.Differences([.. cluster.Nodes.Select(node => node.Registered).OfType<NodeRecord>()]));
+        response.DifferingSettings.Add(broker.Defaults.Current.Warnings());
         return response;
     }
 

@@ -7,7 +7,6 @@ using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
 using LogBroker.Server.Errors;
 using LogBroker.Server.Security;
-using LogBroker.Storage;
 
 namespace LogBroker.Server.Services;
 
@@ -19,7 +18,6 @@ internal sealed class TopicsService(IBroker broker)
     private const int PageSizeDefault = 1_000;
     private const int PageSizeMax = 10_000;
 
-    private static readonly TopicConfig BuiltIn = new();
     private static readonly TopicConfigKey CleanupPolicy = TopicConfigKeys.All.First(key => key.Key == "cleanup.policy");
 
     private readonly ClusterDescriptionCache _cluster = new(broker, TimeProvider.System);
@@ -201,15 +199,23 @@ internal sealed class TopicsService(IBroker broker)
             return message;
         }
 
-        foreach (var key in TopicConfigKeys.All.Where(key => !key.IsListedOnlyWhenSet || topic.Overrides.ContainsKey(key.Key)))
+        EffectiveDefaults defaults = broker.Defaults.Current;
+        foreach (TopicConfigKey key in TopicConfigKeys.All)
         {
-            string value = key.Show(topic.Config);
+            bool isOwn = topic.Overrides.ContainsKey(key.Key);
+            DefaultSource source = DefaultKeys.Of(key) is { } known ? defaults.SourceOf(known) : DefaultSource.BuiltIn;
+            if (key.IsListedOnlyWhenSet && !isOwn && source == DefaultSource.BuiltIn)
+            {
+                continue;
+            }
+
+            var inherited = source == DefaultSource.BuiltIn ? ConfigEntry.Types.Origin.Default : ConfigEntry.Types.Origin.Broker;
             message.Config.Add(new ConfigEntry
             {
                 Key = key.Key,
-                Value = value,
-                Origin = topic.Overrides.ContainsKey(key.Key) ? ConfigEntry.Types.Origin.Topic
-                    : value == key.Show(BuiltIn) ? ConfigEntry.Types.Origin.Default : ConfigEntry.Types.Origin.Broker,
+                Value = key.Show(topic.Config),
+                Origin = isOwn ? ConfigEntry.Types.Origin.Topic : inherited,
+                SetForCluster = !isOwn && source == DefaultSource.Set,
                 Documentation = key.Key == TopicConfigKeys.CompressionType && topic.IgnoresCompressionType
                     ? "No effect, because version 0.1.0 has stored it. Set it again."
                     : key.Documentation,

@@ -1,6 +1,7 @@
 using System.Net;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 using LogBroker.Server.Configuration;
 using LogBroker.Server.Listeners;
 using LogBroker.Server.Security;
@@ -43,8 +44,8 @@ internal sealed record BrokerOptions
     /// <summary>Absolute path of the data directory.</summary>
     public required string DataDirectory { get; init; }
 
-    /// <summary>Configuration of topics where they do not override it.</summary>
-    public required TopicConfig TopicDefaults { get; init; }
+    /// <summary>The cluster's defaults as this node's configuration has them.</summary>
+    public required DefaultValues Defaults { get; init; }
 
     /// <summary>The cluster, or null for a single node.</summary>
     public ClusterOptions? Cluster { get; init; }
@@ -139,6 +140,11 @@ internal sealed record BrokerOptions
         var security = SecurityOptions.From(config, NodeOf(config, cluster), tlsHosts.Where(host => host.Length > 0), found);
         found.AddRange(ListenerSecurity.Check(config, security.Methods));
         var archive = ArchiveOptions.From(config, isCluster: cluster is not null, found);
+        if (config.Number(ConfigTable.TopicArchive) != 0 && config.Text(ArchiveConfigKeys.Url).Length == 0)
+        {
+            found.Add(config.Error(ConfigTable.TopicArchive, "needs a store for the archive", "set Archive:Url too"));
+        }
+
         return found.Count > 0 ? null : new BrokerOptions
         {
             Config = config,
@@ -150,7 +156,14 @@ internal sealed record BrokerOptions
             Advertised = advertised,
             AdvertisedKafka = advertisedKafka,
             DataDirectory = Path.GetFullPath(config.Text(ConfigTable.DataDirectory)),
-            TopicDefaults = topics.Value,
+            Defaults = new DefaultValues
+            {
+                Topic = topics.Value,
+                Partitions = (int)config.Number(ConfigTable.TopicPartitions),
+                ArchivesNewTopics = config.Number(ConfigTable.TopicArchive) != 0,
+                OffsetsRetentionMs = config.Number(ConfigTable.GroupsOffsetsRetention),
+                TransactionalIdExpiryMs = config.Number(TransactionKeys.IdExpiry),
+            },
             Cluster = cluster,
             Archive = archive,
             Security = security,

@@ -27,10 +27,6 @@ internal static class SharedSettings
         (ConsoleKeys.SampleInterval.Name, options => $"{options.Config.Number(ConsoleKeys.SampleInterval)}"),
         (ListenerKeys.Grpc.Name, options => ListenerNames(options, ListenerKind.Grpc)),
         (ListenerKeys.Kafka.Name, options => ListenerNames(options, ListenerKind.Kafka)),
-        (ConfigTable.TopicRetentionTime.Name, options => $"{options.TopicDefaults.RetentionMs}"),
-        (ConfigTable.TopicRetentionBytes.Name, options => $"{options.TopicDefaults.RetentionBytes}"),
-        (ConfigTable.TopicCleanupPolicy.Name, options => $"{options.TopicDefaults.Cleanup:D}"),
-        (ConfigTable.TopicDurability.Name, options => $"{options.TopicDefaults.Durability:D}"),
     ];
 
     public static IEnumerable<string> Names => All.Select(setting => setting.Name);

@@ -143,6 +143,9 @@ public sealed record TopicConfig
     /// <summary>cleanup.policy.</summary>
     public TopicCleanup Cleanup { get; init; } = TopicCleanup.Delete;
 
+    /// <summary>True while the topic is compacted only by a default that some node's configuration contradicts.</summary>
+    public bool IsCompactionPaused { get; init; }
+
     /// <summary>min.cleanable.dirty.ratio: a log is compacted when more than this part of its closed segments is dirty. 0 to 1.</summary>
     public double DirtyRatioMin { get; init; } = 0.5;
 

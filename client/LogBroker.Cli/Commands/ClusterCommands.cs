@@ -12,6 +12,7 @@ internal static class ClusterCommands
         SafeToStopCommand.Create(),
         ClusterListCommands.Nodes(),
         ClusterListCommands.Partitions(),
+        ClusterConfigCommands.Create(),
         ClusterLeaderCommands.TransferLeader(),
         ClusterLeaderCommands.Drain(),
         ClusterLeaderCommands.Undrain(),

@@ -82,6 +82,7 @@ internal static class TopicRecords
     {
         ConfigOrigin.Default => "default",
         ConfigOrigin.Broker => "broker",
+        ConfigOrigin.Cluster => "cluster",
         ConfigOrigin.Topic => "topic",
         _ => "unknown",
     };

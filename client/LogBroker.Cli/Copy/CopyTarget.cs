@@ -119,7 +119,7 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
         ILookup<bool, TopicConfigEntry> isCopied = source.Config
             .Where(c => !EnforcesSchemas(c))
             .Where(c => c.Key is not (MirrorsAdmin.SourceKey or MirrorsAdmin.OriginsKey))
-            .Where(c => c.Origin == ConfigOrigin.Topic || (c.Origin == ConfigOrigin.Broker && !isSameCluster))
+            .Where(c => c.Origin == ConfigOrigin.Topic || (c.Origin is ConfigOrigin.Broker or ConfigOrigin.Cluster && !isSameCluster))
             .ToLookup(c => c.Key is not (TargetLimits.TypeKey or TargetLimits.BeforeKey));
         TopicDescription created = await client.Topics.CreateAsync(
             name,

@@ -93,7 +93,7 @@ public enum PartitionState
 /// <param name="Documentation">Its description.</param>
 public sealed record TopicConfigEntry(string Key, string Value, ConfigOrigin Origin, string Documentation);
 
-/// <summary>The source of a configuration value. The numeric values are those of the gRPC API.</summary>
+/// <summary>The source of a configuration value.</summary>
 public enum ConfigOrigin
 {
     /// <summary>A value that this version of the client does not know.</summary>
@@ -102,9 +102,12 @@ public enum ConfigOrigin
     /// <summary>The built-in default.</summary>
     Default = 1,
 
-    /// <summary>The broker's configuration.</summary>
+    /// <summary>The nodes' configuration.</summary>
     Broker = 2,
 
     /// <summary>The topic's own configuration.</summary>
     Topic = 3,
+
+    /// <summary>A default that was set while the cluster ran.</summary>
+    Cluster = 4,
 }

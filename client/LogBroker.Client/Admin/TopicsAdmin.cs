@@ -219,7 +219,8 @@ public sealed class TopicsAdmin
         topic.Name,
         topic.TopicId,
         [.. topic.Partitions.OrderBy(p => p.Partition_).Select(Describe)],
-        [.. topic.Config.Select(c => new TopicConfigEntry(c.Key, c.Value, (ConfigOrigin)c.Origin, c.Documentation))],
+        [.. topic.Config.Select(c => new TopicConfigEntry(
+            c.Key, c.Value, c.SetForCluster ? ConfigOrigin.Cluster : (ConfigOrigin)c.Origin, c.Documentation))],
         topic.Internal,
         topic.ReplicationFactor)
     {

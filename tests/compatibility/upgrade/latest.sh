@@ -13,6 +13,8 @@ source "$(dirname "$0")/clients.bash"
 source "$(dirname "$0")/features.bash"
 # shellcheck source=tests/compatibility/upgrade/first-use.bash
 source "$(dirname "$0")/first-use.bash"
+# shellcheck source=tests/compatibility/upgrade/defaults.bash
+source "$(dirname "$0")/defaults.bash"
 
 # The topic "checked" enforces a schema, and the group "even" reads it through a stored filter.
 check_enforcement_and_filter() {
@@ -74,6 +76,7 @@ check() {
 cd "$work"
 check_first_use old new
 check_first_use new old
+check_defaults
 
 # Nodes of both versions then write and read snapshots of the metadata.
 export LOGBROKER__Storage__MetadataSnapshotBytes=1KiB

@@ -16,13 +16,14 @@ public sealed class SnapshotTests
     [InlineData(3)]
     public void TheMetadataLogAndSnapshotDoNotGrowWithHistory(int nodes)
     {
-        using ArchiveScript s = Start(nodes);
+        const int PartBytes = 40;
+        using ArchiveScript s = Start(nodes, partBytes: PartBytes);
         Trim(s, times: 3);
         int early = Controller(s).Snapshot!.Bytes;
         Trim(s, times: 12);
         MetadataLog metadata = Controller(s);
         Assert.InRange(metadata.Snapshot!.Bytes, 0, early * 1.2);
-        Assert.InRange(metadata.Applied.Value - metadata.Replica.Log.Bounds.LogStart.Value, 0, 40);
+        Assert.InRange(metadata.Applied.Value - metadata.Replica.Log.Bounds.LogStart.Value, 0, early * 1.2 / PartBytes);
 
         RestartAll(s);
         s.Write(T, 1);

@@ -206,7 +206,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         }
     }
 
-    private void Count(string kind, SimNode node, Action<SimNode> fault)
+    public void Count(string kind, SimNode node, Action<SimNode> fault)
     {
         Counts[kind] = Counts.GetValueOrDefault(kind) + 1;
         cluster.Trace.Note("fault", node.Id.Value, text: kind);

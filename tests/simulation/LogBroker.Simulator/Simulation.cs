@@ -52,6 +52,7 @@ internal sealed partial class Simulation
     private readonly TopicChanges _changes;
     private readonly SimRandom _values;
     private readonly SimUpgrade? _upgrade;
+    private readonly DifferingDefaults? _defaults;
     private readonly MembershipChanges? _membership;
     private readonly ArchiveWorkload? _archive;
     private readonly IndexWorkload? _index;
@@ -83,6 +84,7 @@ internal sealed partial class Simulation
         }
 
         _faults = new Faults(_cluster, swarm, _cluster.Random.Fork());
+        _defaults = DifferingDefaults.Draw(_cluster, swarm, _faults);
         _clients = new Clients(_cluster, swarm, _cluster.Random.Fork());
         _changes = new TopicChanges(_clients);
         _values = _cluster.Random.Fork();
@@ -134,6 +136,7 @@ internal sealed partial class Simulation
     private void Live(Action<string>? trace)
     {
         RunFaults();
+        _defaults?.End();
         if (_swarm is { LosesMajority: true, LosesMajorityAfterHealing: false })
         {
             LetSurvivorFallBehind();
@@ -165,6 +168,7 @@ internal sealed partial class Simulation
             node.Ended = () =>
             {
                 _upgrade?.Choose(node);
+                _defaults?.Choose(node);
                 _faults.NodeDown(node);
             };
             if (node.IsInService)
@@ -178,6 +182,7 @@ internal sealed partial class Simulation
         _queue?.Begin();
         _faults.Begin();
         _upgrade?.Begin();
+        _defaults?.Begin();
         _membership?.Begin();
         BeginClients();
         _archive?.Begin(_readers);
@@ -207,6 +212,7 @@ internal sealed partial class Simulation
         _index?.Heal();
         _faults.Heal();
         _upgrade?.End();
+        _defaults?.RestartWrongNode();
         _membership?.End();
         _clients.Heal();
         _changes.End();

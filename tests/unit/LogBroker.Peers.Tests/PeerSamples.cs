@@ -72,6 +72,10 @@ internal static class PeerSamples
         new ClusterOffered(
             new ClusterId(Guid.NewGuid()), [new FormedVoter(new NodeId(1), Directory), new FormedVoter(new NodeId(2), Directory)]),
         new NodeRegistration(new NodeRecord(new NodeId(2), Directory, "host:7070", "host:7071", "räck", "1.2")),
+        new NodeRegistration(new NodeRecord(new NodeId(2), Directory, "host:7070", "host:7071", "", "1.2"))
+        {
+            Defaults = NodeDefaults.Of(new DefaultValues { Partitions = 7 }).Explicit,
+        },
         new MemberListUpdate(MemberList),
         new VotersReport([new ReportedVoters(Partition, new SettledVoters(Seven, new ReplicaAssignment(Ids(4, 2, 9), 812)))]),
         new MetadataAppliedMessage(new()),
@@ -129,6 +133,10 @@ internal static class PeerSamples
                 Assert.Equal(sent.FormedWith, got.FormedWith);
                 Assert.Equal(sent.Members, got.Members);
                 Assert.Equal(sent.Removed, got.Removed);
+                break;
+            case NodeRegistration registration:
+                Assert.Equal(registration.Node, Assert.IsType<NodeRegistration>(actual).Node);
+                Assert.Equal(registration.Defaults, ((NodeRegistration)actual).Defaults);
                 break;
             case LoadsReport:
                 Assert.IsType(expected.GetType(), actual);

@@ -62,7 +62,7 @@ internal sealed class AlterConfigsHandler(IBroker broker, ConsumerGroupConfigs c
         return new AlterConfigsResponse { Responses = [.. responses] };
     }
 
-    /// <summary>A throttle key that the request omits is reset.</summary>
+    /// <summary>A throttle key that the request omits is reset. A default stays, because resetting it could delete records.</summary>
     private static IEnumerable<(string Key, string? Value)> BrokerKeyChanges(AlterConfigsRequest.AlterableConfig[] configs) =>
         ThrottleKeys.All.Select(key => (key, (string?)null)).Concat(configs.Select(c => (c.Name, (string?)(c.Value ?? ""))));
 

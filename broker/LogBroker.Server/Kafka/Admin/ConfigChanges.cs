@@ -8,7 +8,7 @@ using LogBroker.Server.Security;
 
 namespace LogBroker.Server.Kafka;
 
-/// <summary>Implements AlterConfigs and IncrementalAlterConfigs. Only topics, groups and the reassignment throttle can change.</summary>
+/// <summary>Implements AlterConfigs and IncrementalAlterConfigs. Topics, groups, defaults and the throttle of moves can change.</summary>
 internal sealed class ConfigChanges(IBroker broker, ConsumerGroupConfigs consumerGroups, KafkaApi api)
 {
     /// <summary>Changes one resource that is not a group.</summary>
@@ -38,11 +38,7 @@ internal sealed class ConfigChanges(IBroker broker, ConsumerGroupConfigs consume
             case KafkaResource.Topic:
                 break;
             case KafkaResource.Broker:
-                // Tools set and clear the throttle for each node in turn, even when no throttle is set.
-                Result<long?> rate = ThrottleKeys.Read(brokerKeys);
-                return AdminErrors.Of(rate.IsOk && rate.Value is { } bytes && !validateOnly && !IsCurrentRate(bytes)
-                    ? await new AuditedMoves(broker.Moves, caller, cancellation).Throttle(bytes)
-                    : rate.Error);
+                return await ApplyToBrokerAsync(caller, isDefault: name.Length == 0, [.. brokerKeys], validateOnly, cancellation);
             case KafkaResource.ClientMetrics or KafkaResource.BrokerLogger when brokerKeys.All(c => c.Value is null):
                 return AdminError.None; // they have no keys, so there is nothing to delete
             default:
@@ -92,6 +88,30 @@ internal sealed class ConfigChanges(IBroker broker, ConsumerGroupConfigs consume
         return error?.Code == ErrorCode.UnsupportedVersion
             ? AdminErrors.Create(KafkaError.UnsupportedVersion, error.Message)
             : AdminErrors.Of(error);
+    }
+
+    private async ValueTask<AdminError> ApplyToBrokerAsync(
+        Caller caller, bool isDefault, (string Key, string? Value)[] keys, bool validateOnly, CancellationToken cancellation)
+    {
+        Result<long?> rate = ThrottleKeys.Read(keys.Where(change => !isDefault || KafkaDefaults.Find(change.Key) is null));
+        Result<DefaultsChange> defaults = rate.Error ?? KafkaDefaults.ChangeOf(isDefault ? keys : [], validateOnly);
+        BrokerError? error = defaults.Error;
+        if (error is null && defaults.Value.Set.Count + defaults.Value.Unset.Count > 0)
+        {
+            error = (await new AuditedChanges(broker, caller, cancellation).ChangeDefaults(defaults.Value)).Error;
+            if (error?.Code is ErrorCode.InvalidConfig or ErrorCode.UnsupportedVersion)
+            {
+                return AdminErrors.Create(KafkaError.InvalidRequest, error.Message); // as Kafka does for a bad value of a broker key
+            }
+        }
+
+        // Tools set and clear the throttle for each node in turn, even when no throttle is set.
+        if (error is null && rate.Value is { } bytes && !validateOnly && !IsCurrentRate(bytes))
+        {
+            error = await new AuditedMoves(broker.Moves, caller, cancellation).Throttle(bytes);
+        }
+
+        return AdminErrors.Of(error);
     }
 
     private bool IsCurrentRate(long bytesPerSecond) => broker.Controller == broker.NodeId && broker.Moves.BytesPerSecond == bytesPerSecond;

@@ -7,9 +7,11 @@ using LogBroker.Server.Security;
 namespace LogBroker.Server.Kafka;
 
 /// <summary>Creates topics. Each succeeds or fails independently.</summary>
-internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs configs)
+internal sealed class CreateTopicsHandler(IBroker broker)
     : ControllerHandler<CreateTopicsRequest, CreateTopicsResponse>(KafkaApi.CreateTopics, 0, 7, broker)
 {
+    private EffectiveDefaults Defaults => Broker.Defaults.Current;
+
     /// <summary>In requests: the broker's default.</summary>
     public const int Default = -1;
 
@@ -143,7 +145,7 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
         ReplicationFactor = (short)topic.ReplicationFactor,
         Configs =
         [
-            .. configs.Of(topic.Overrides, topic.Config).Select(e => new CreateTopicsResponse.CreatableTopicConfigs
+            .. KafkaTopicConfigs.Of(topic.Overrides, topic.Config, Defaults).Select(e => new CreateTopicsResponse.CreatableTopicConfigs
             {
                 Name = e.Name,
                 Value = e.Value,

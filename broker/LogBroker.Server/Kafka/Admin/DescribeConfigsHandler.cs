@@ -7,8 +7,7 @@ using LogBroker.Server.Security;
 namespace LogBroker.Server.Kafka;
 
 /// <summary>Describes the configuration of topics, groups and this node, each value with its source.</summary>
-internal sealed class DescribeConfigsHandler(
-    KafkaCluster cluster, KafkaTopicConfigs topics, KafkaNodeConfigs node, ConsumerGroupConfigs consumerGroups)
+internal sealed class DescribeConfigsHandler(KafkaCluster cluster, KafkaNodeConfigs node, ConsumerGroupConfigs consumerGroups)
     : KafkaHandler<DescribeConfigsRequest, DescribeConfigsResponse>(KafkaApi.DescribeConfigs, 0, 4)
 {
     protected override ValueTask<DescribeConfigsResponse?> RespondAsync(DescribeConfigsRequest request, KafkaCall call) =>
@@ -49,14 +48,15 @@ internal sealed class DescribeConfigsHandler(
             case KafkaResource.Topic:
                 if (cluster.Find(name) is { } topic)
                 {
-                    entries = topics.Of(topic.Overrides, topic.Config);
+                    entries = KafkaTopicConfigs.Of(topic.Overrides, topic.Config, cluster.Broker.Defaults.Current);
                     return AdminError.None;
                 }
 
                 return TopicName.Check(name) is { } bad ? AdminErrors.Of(bad)
                     : AdminErrors.Create(KafkaError.UnknownTopicOrPartition, $"topic {ShownValue.Of(name)} does not exist");
             case KafkaResource.Broker when name.Length == 0:
-                return AdminError.None; // cluster-wide defaults: none can be set
+                entries = KafkaDefaults.SetIn(cluster.Broker.Defaults.Current);
+                return AdminError.None;
             case KafkaResource.Broker:
                 if (int.TryParse(name, CultureInfo.InvariantCulture, out int id) && id == cluster.Broker.NodeId.Value)
                 {

@@ -4,10 +4,11 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Server.Security;
+using LogBroker.Storage;
 
 namespace LogBroker.Server.Kafka;
 
-/// <summary>Changes individual keys of topics and groups, and the reassignment throttle.</summary>
+/// <summary>Changes individual keys of topics and groups, defaults, and the reassignment throttle.</summary>
 internal sealed class IncrementalAlterConfigsHandler(IBroker broker, ConsumerGroupConfigs consumerGroups)
     : ControllerHandler<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(KafkaApi.IncrementalAlterConfigs, 0, 1, broker)
 {
@@ -64,21 +65,60 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker, ConsumerGro
         return new IncrementalAlterConfigsResponse { Responses = [.. responses] };
     }
 
-    private ValueTask<AdminError> AlterAsync(
-        IncrementalAlterConfigsRequest.AlterConfigsResource resource, Caller caller, bool validateOnly, CancellationToken cancellation) =>
-        _changes.ApplyAsync(
+    private async ValueTask<AdminError> AlterAsync(
+        IncrementalAlterConfigsRequest.AlterConfigsResource resource, Caller caller, bool validateOnly, CancellationToken cancellation)
+    {
+        bool isDefault = resource is { ResourceType: (sbyte)KafkaResource.Broker, ResourceName: "" };
+        (string Key, Result<string?> Value)[] keys = [.. resource.Configs.Select(c => (c.Name, BrokerValueOf(c, isDefault)))];
+        if (keys.Select(key => key.Value.Error).FirstOrDefault(error => error is not null) is { } invalid)
+        {
+            return AdminErrors.Of(Permissions.CheckConfig(caller, resource.ResourceType, resource.ResourceName) ?? invalid);
+        }
+
+        return await _changes.ApplyAsync(
             caller,
             resource.ResourceType,
             resource.ResourceName,
-            resource.Configs.Select(c => (c.Name, (Operation)c.ConfigOperation switch
-            {
-                Operation.Delete => null,
-                Operation.Set => c.Value ?? "",
-                _ => "",
-            })),
+            keys.Select(key => (key.Key, key.Value.Value)),
             validateOnly,
             topic => Plan(topic, resource.Configs, validateOnly),
             cancellation);
+    }
+
+    /// <summary>The new value of a broker key, or null if it is deleted.</summary>
+    private Result<string?> BrokerValueOf(IncrementalAlterConfigsRequest.AlterableConfig config, bool isDefault)
+    {
+        var operation = (Operation)config.ConfigOperation;
+        if (operation == Operation.Delete)
+        {
+            return (string?)null;
+        }
+
+        if (!isDefault || KafkaDefaults.Find(config.Name) is not { } key)
+        {
+            return operation == Operation.Set ? config.Value ?? "" : "";
+        }
+
+        Result<string> value = ValueOf(config, Broker.Defaults.Current.Values.Topic, key.Name);
+        return value.IsOk ? value.Value : value.Error;
+    }
+
+    /// <summary>The value that setting, appending or subtracting gives a topic key.</summary>
+    private static Result<string> ValueOf(IncrementalAlterConfigsRequest.AlterableConfig config, TopicConfig current, string key)
+    {
+        if (config.Value is not { } value)
+        {
+            return new BrokerError(ErrorCode.InvalidArgument, $"{ShownValue.Of(config.Name)} has no value; to reset a key, delete it");
+        }
+
+        var operation = (Operation)config.ConfigOperation;
+        return operation switch
+        {
+            Operation.Set => value,
+            Operation.Append or Operation.Subtract => EditList(current, key, value, operation == Operation.Append),
+            _ => new BrokerError(ErrorCode.InvalidArgument, $"operation {config.ConfigOperation} is none of 0 to 3"),
+        };
+    }
 
     private static Result<string?> GroupValueOf(IncrementalAlterConfigsRequest.AlterableConfig config) =>
         (Operation)config.ConfigOperation switch
@@ -113,17 +153,7 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker, ConsumerGro
                 continue;
             }
 
-            if (config.Value is not { } value)
-            {
-                return new BrokerError(ErrorCode.InvalidArgument, $"{ShownValue.Of(key)} has no value; to reset a key, delete it");
-            }
-
-            Result<string> planned = operation switch
-            {
-                Operation.Set => value,
-                Operation.Append or Operation.Subtract => EditList(topic, key, value, operation == Operation.Append),
-                _ => new BrokerError(ErrorCode.InvalidArgument, $"operation {config.ConfigOperation} is none of 0 to 3"),
-            };
+            Result<string> planned = ValueOf(config, topic.Config, key);
             if (!planned.IsOk)
             {
                 return planned.Error;
@@ -136,7 +166,7 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker, ConsumerGro
     }
 
     /// <summary>The effective list with the given items appended or subtracted.</summary>
-    private static Result<string> EditList(TopicInfo topic, string key, string items, bool isAppend)
+    private static Result<string> EditList(TopicConfig config, string key, string items, bool isAppend)
     {
         if (TopicConfigKeys.Find(key) is not { } known)
         {
@@ -148,7 +178,7 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker, ConsumerGro
             return new BrokerError(ErrorCode.InvalidConfig, $"{key} is not a list: it supports set, but not append or subtract");
         }
 
-        string[] current = known.Show(topic.Config).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        string[] current = known.Show(config).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         string[] given = items.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         return string.Join(',', isAppend ? current.Union(given, StringComparer.Ordinal) : current.Except(given, StringComparer.Ordinal));
     }

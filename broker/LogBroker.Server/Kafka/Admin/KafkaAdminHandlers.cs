@@ -10,11 +10,10 @@ internal static class KafkaAdminHandlers
     public static IReadOnlyList<IKafkaHandler> Of(KafkaHandlerSettings settings)
     {
         var cluster = new KafkaCluster(settings.Broker, settings.ListenerName);
-        var topics = new KafkaTopicConfigs(settings.Config);
-        var node = new KafkaNodeConfigs(settings.Broker, settings.Config, topics, settings.Authenticator.Options);
+        var node = new KafkaNodeConfigs(settings.Broker, settings.Config, settings.Authenticator.Options);
         var consumerGroups = new ConsumerGroupConfigs(settings.Config);
         string directory = Path.GetFullPath(settings.Config.Text(ConfigTable.DataDirectory));
-        var creation = new CreateTopicsHandler(settings.Broker, topics);
+        var creation = new CreateTopicsHandler(settings.Broker);
         IKafkaHandler[] handlers =
         [
             new MetadataHandler(cluster, settings.AutoCreatesTopics ? new TopicAutoCreation(creation) : null),
@@ -23,7 +22,7 @@ internal static class KafkaAdminHandlers
             creation,
             new DeleteTopicsHandler(settings.Broker),
             new CreatePartitionsHandler(settings.Broker),
-            new DescribeConfigsHandler(cluster, topics, node, consumerGroups),
+            new DescribeConfigsHandler(cluster, node, consumerGroups),
             new IncrementalAlterConfigsHandler(settings.Broker, consumerGroups),
             new AlterConfigsHandler(settings.Broker, consumerGroups),
             new ListConfigResourcesHandler(cluster),

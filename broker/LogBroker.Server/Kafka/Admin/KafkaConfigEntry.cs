@@ -11,6 +11,9 @@ internal enum KafkaConfigSource : sbyte
     /// <summary>A dynamic broker config, set at runtime.</summary>
     DynamicBroker = 2,
 
+    /// <summary>A default of the cluster, set at runtime.</summary>
+    DynamicDefaultBroker = 3,
+
     /// <summary>The node's static configuration.</summary>
     StaticBroker = 4,
 

@@ -5,24 +5,22 @@ using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Server.Configuration;
 using LogBroker.Server.Security;
+using LogBroker.Storage;
 
 namespace LogBroker.Server.Kafka;
 
-/// <summary>
-/// This node's configuration under Kafka's key names, then under LogBroker's. Clients can change only the reassignment throttle.
-/// </summary>
-internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, KafkaTopicConfigs topics, SecurityOptions security)
+/// <summary>This node's configuration under Kafka's key names, then under LogBroker's.</summary>
+internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, SecurityOptions security)
 {
     /// <summary>The release of Kafka whose protocol is spoken here; consoles show it as the version of the cluster.</summary>
     private const string ProtocolVersion = "4.3";
 
     private const string OffsetsTopic = "__consumer_offsets";
-    private const long MinuteMs = TimeSpan.MillisecondsPerMinute;
     private const long HourMs = TimeSpan.MillisecondsPerHour;
 
     /// <summary>All keys, in order of name.</summary>
     public IEnumerable<KafkaConfigEntry> All() =>
-        GeneralEntries().Concat(TopicEntries()).Concat(GroupEntries()).Concat(topics.BrokerDefaults())
+        GeneralEntries().Concat(TopicEntries()).Concat(GroupEntries()).Concat(KafkaDefaults.Of(broker.Defaults.Current))
         .Concat(ListenerEntries())
         .Concat(ThrottleKeys.EntriesOf(broker.Moves.BytesPerSecond))
         .OrderBy(e => e.Name, StringComparer.Ordinal)
@@ -68,13 +66,13 @@ internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, K
     {
         TopicInfo? offsets = broker.Topics.Find(OffsetsTopic);
         int replicas = broker.ReplicationFactorDefault;
-        long retentionMs = topics.Defaults.RetentionMs;
+        TopicConfig defaults = broker.Defaults.Current.Configured.Topic; // as in Kafka, the hours do not follow a value that was set
+        long retentionMs = defaults.RetentionMs;
         yield return Number("default.replication.factor", "Replicas of a topic that specifies no number.", replicas);
         yield return Entry("log.cleaner.enable", TopicConfigType.Flag, "Compaction is always on.", "true");
         yield return Entry("log.retention.check.interval.ms", TopicConfigType.Int64, ConfigTable.RetentionCheckInterval);
         yield return Number("log.retention.hours", "log.retention.ms in whole hours.", retentionMs < 0 ? -1 : retentionMs / HourMs);
-        yield return Number("log.roll.hours", "log.roll.ms in whole hours.", topics.Defaults.SegmentAgeMsMax / HourMs);
-        yield return Entry("num.partitions", TopicConfigType.Int32, ConfigTable.TopicPartitions);
+        yield return Number("log.roll.hours", "log.roll.ms in whole hours.", defaults.SegmentAgeMsMax / HourMs);
         yield return Number(
             "offsets.topic.num.partitions",
             $"Partitions of {OffsetsTopic}.",
@@ -83,7 +81,6 @@ internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, K
         yield return Number("replica.fetch.max.bytes", "Replicas copy batches of every allowed size.", Limits.BatchBytesMax);
         yield return Entry("transaction.max.timeout.ms", TopicConfigType.Int32, TransactionKeys.MaxTimeout);
         yield return Entry("transaction.state.log.num.partitions", TopicConfigType.Int32, TransactionKeys.Partitions);
-        yield return Entry("transactional.id.expiration.ms", TopicConfigType.Int32, TransactionKeys.IdExpiry);
     }
 
     private IEnumerable<KafkaConfigEntry> GroupEntries()
@@ -95,7 +92,6 @@ internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, K
         yield return Entry("group.max.session.timeout.ms", TopicConfigType.Int32, ConfigTable.GroupsMaxTimeout);
         yield return Entry("group.max.size", TopicConfigType.Int32, ConfigTable.GroupsMaxMembers);
         yield return Entry("group.min.session.timeout.ms", TopicConfigType.Int32, ConfigTable.GroupsMinTimeout);
-        yield return Entry("offsets.retention.minutes", TopicConfigType.Int32, ConfigTable.GroupsOffsetsRetention, MinuteMs);
     }
 
     private static KafkaConfigEntry Number(string name, string documentation, long value) =>
@@ -103,12 +99,12 @@ internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, K
 
     private static string Int32Text(long value) => Math.Min(value, int.MaxValue).ToString(CultureInfo.InvariantCulture);
 
-    private KafkaConfigEntry Entry(string name, TopicConfigType type, ConfigKey key, long unit = 1)
+    private KafkaConfigEntry Entry(string name, TopicConfigType type, ConfigKey key)
     {
         ConfigValue value = config[key];
         string text = type switch
         {
-            TopicConfigType.Int32 => Int32Text(value.Number / unit),
+            TopicConfigType.Int32 => Int32Text(value.Number),
             TopicConfigType.Int64 => value.Number.ToString(CultureInfo.InvariantCulture),
             _ => value.Text,
         };

@@ -32,6 +32,12 @@ internal static class ThrottleKeys
                     continue;
                 }
 
+                if (KafkaDefaults.Find(key) is not null)
+                {
+                    return new BrokerError(
+                        ErrorCode.InvalidArgument, $"{key} is the same on all nodes; change it for the default broker (--entity-default)");
+                }
+
                 return new BrokerError(
                     ErrorCode.InvalidArgument,
                     $"{ShownValue.Of(key)} of a node cannot be changed by a Kafka request. docs/reference/configuration.md lists a node's "

@@ -44,10 +44,6 @@ public sealed partial class SharedSettingTests : IDisposable
     [InlineData("Console:SampleInterval", "", "--console:sampleinterval 1s")]
     [InlineData("Listeners:Grpc", "", "--grpc-listeners PLAINTEXT://127.0.0.1:17170")]
     [InlineData("Listeners:Kafka", "", "--kafka-listeners PLAINTEXT://127.0.0.1:19192")]
-    [InlineData("TopicDefaults:RetentionTime", "", "--topicdefaults:retentiontime -1")]
-    [InlineData("TopicDefaults:RetentionBytes", "", "--topicdefaults:retentionbytes 1GiB")]
-    [InlineData("TopicDefaults:CleanupPolicy", "", "--topicdefaults:cleanuppolicy compact")]
-    [InlineData("TopicDefaults:Durability", "", "--topicdefaults:durability memory")]
     public void A_differing_setting_is_reported_and_the_command_for_a_new_node_copies_it(string key, string common, string flags)
     {
         BrokerOptions member = OptionsOf($"{First} {common} {flags}");

@@ -71,6 +71,13 @@ public sealed class PermissionsTests(SecuredServer secured)
     }
 
     [Fact]
+    public async Task A_change_of_a_default_is_audited()
+    {
+        await secured.Admin.Cluster.UpdateDefaultsAsync(new Dictionary<string, string> { ["segment.jitter.ms"] = "5" });
+        Assert.Contains("defaults: segment.jitter.ms=5", File.ReadAllText(secured.AuditFile), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_hidden_resource_looks_like_a_missing_one_and_is_not_listed()
     {
         string[] permissions = ["All topic", "All group", "Alter cluster", "AlterConfigs cluster"];

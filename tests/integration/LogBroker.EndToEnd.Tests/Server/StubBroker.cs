@@ -15,7 +15,7 @@ using LogBroker.Views;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>A broker that reports the cluster state that a test sets, and does nothing else.</summary>
-internal sealed class StubBroker(int nodeId) : IBroker
+internal sealed class StubBroker(int nodeId) : IBroker, IDefaults
 {
     /// <summary>The cluster state that it reports.</summary>
     public ClusterDescription Cluster { get; set; } = new(new ClusterId(Guid.Empty), new NodeId(nodeId), new NodeId(1), [], []);
@@ -101,6 +101,12 @@ internal sealed class StubBroker(int nodeId) : IBroker
     public bool IsStopping(NodeId node) => false;
 
     public int ReplicationFactorDefault => 1;
+
+    public IDefaults Defaults => this;
+
+    EffectiveDefaults IDefaults.Current { get; } = new(stored: null, NodeDefaults.Of(new DefaultValues()));
+
+    Task<Result<DefaultsPlan>> IDefaults.Change(DefaultsChange change, CancellationToken cancellation) => throw new NotSupportedException();
 
     public NodeId Controller => Cluster.Controller;
 

@@ -264,7 +264,8 @@ internal sealed class ArchiveScript : IDisposable
     /// <summary>Restarts the only node with other topic defaults.</summary>
     public void RestartWith(Func<TopicConfig, TopicConfig> change)
     {
-        Cluster.Settings = Cluster.Settings with { TopicDefaults = change(Cluster.Settings.TopicDefaults) };
+        DefaultValues before = Cluster.Settings.Defaults;
+        Cluster.Settings = Cluster.Settings with { Defaults = before with { Topic = change(before.Topic) } };
         CrashLeader(ClusterLog);
     }
 

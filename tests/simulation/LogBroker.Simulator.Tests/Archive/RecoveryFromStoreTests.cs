@@ -94,7 +94,7 @@ public sealed class RecoveryFromStoreTests
         }
 
         // The metadata needs both survivors, and the table only the first.
-        s.Until(() => s.Script.Node(1).Broker?.Hosted.Find(Table.Topic) is not null);
+        s.Script.RunUntil(() => s.Script.Node(1).Broker?.Hosted.Find(Table.Topic)?.Partitions[0].Replica?.View.Serves == true);
         SimNode other = s.Script.Node(2);
         other.Kill(LossMode.LoseUnsynced);
         s.Until(() => s.Status(Table).Problem.Length > 0);

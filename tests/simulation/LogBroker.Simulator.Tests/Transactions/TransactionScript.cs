@@ -28,8 +28,9 @@ internal sealed class TransactionScript
         Script = Script.Start(3, prepare: cluster => cluster.Settings = cluster.Settings with
         {
             ProducersPerPartitionMax = 10,
-            Transactions = new TransactionSettings { Partitions = 1, IdsPerPartitionMax = 3, IdExpiryMs = 60_000 },
-            Groups = cluster.Settings.Groups with { OffsetsPartitions = 1, OffsetsCheckMs = 500, OffsetsRetentionMs = 60_000 },
+            Transactions = new TransactionSettings { Partitions = 1, IdsPerPartitionMax = 3 },
+            Defaults = cluster.Settings.Defaults with { TransactionalIdExpiryMs = 60_000, OffsetsRetentionMs = 60_000 },
+            Groups = cluster.Settings.Groups with { OffsetsPartitions = 1, OffsetsCheckMs = 500 },
         });
         Script.Create("t", 2, config);
         Script.Request(b => b.Transactions.FindCoordinator("id", default));

@@ -108,7 +108,7 @@ internal sealed class SimCluster
         RetentionCheckMs = 2_000,
         MetadataSegmentBytes = Limits.SegmentBytesMin,
         CleanerIntervalMs = 400,
-        TopicDefaults = new TopicConfig { SegmentBytesMax = Limits.SegmentBytesMin },
+        Defaults = new DefaultValues { Topic = new TopicConfig { SegmentBytesMax = Limits.SegmentBytesMin } },
         Groups = new GroupSettings { OffsetsPartitions = 2, TimeoutMsMin = 500, InitialRebalanceDelayMs = 200 },
         Transactions = new TransactionSettings { Partitions = 2 },
     };
@@ -196,7 +196,13 @@ internal sealed class SimCluster
 
     internal BrokerDependencies SurroundingsOf(SimNode node, TimeProvider time)
     {
-        BrokerSettings settings = Settings with { NodeId = node.Id, NewId = NextId, Cluster = ClusterOf(node) };
+        BrokerSettings settings = Settings with
+        {
+            NodeId = node.Id,
+            NewId = NextId,
+            Cluster = ClusterOf(node),
+            Defaults = node.Defaults ?? Settings.Defaults,
+        };
         IPeerTransport? peers = IsStandalone ? null : Network.Attach(node);
         var log = new SimLog(Trace, node.Id.Value, node.Warnings);
         return new BrokerDependencies(settings, node.Disk, node.Store, time, log, node.Fatal, peers)

@@ -118,6 +118,9 @@ internal sealed class SimNode
     /// <summary>The features that the next process supports; see <see cref="NextVersion"/>.</summary>
     public IReadOnlyList<ClusterFeature> Reads { get; set; } = ClusterFeature.All;
 
+    /// <summary>The defaults in the next process's configuration, in place of those of <see cref="SimCluster.Settings"/>.</summary>
+    public DefaultValues? Defaults { get; set; }
+
     /// <summary>False for a machine that is switched off: a spare, or one that is dead or was removed.</summary>
     public bool IsInService { get; set; } = true;
 

@@ -87,7 +87,10 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
 
         _durable = _bounds.Durable;
         RequireMarkerBeforeCheckpoint(_bounds);
-        _highWatermark = _bounds.HighWatermark;
+
+        // A single node may commit while it starts, which the next observation then records.
+        bool hasLed = cluster.IsStandalone && replica.Core.Role == RaftRole.Leader;
+        _highWatermark = hasLed ? Offset.Min(_bounds.HighWatermark, partition.CommittedEnd) : _bounds.HighWatermark;
         _role = RaftRole.Follower;
         _epoch = replica.Core.Epoch;
         _countedMarker = Epoch.None;

@@ -8,7 +8,7 @@ public sealed class ClusterViewTests
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         ClusterView running = cluster.Brokers[0]!.Cluster;
-        var starting = new ClusterView { Metadata = running.Metadata, AppliedOffset = running.AppliedOffset };
+        var starting = new ClusterView(running.OwnDefaults) { Metadata = running.Metadata, AppliedOffset = running.AppliedOffset };
         await cluster.Stop(0); // its metadata no longer changes
         Assert.NotNull(starting.NotReady);
 

@@ -228,7 +228,11 @@ public sealed class CommitTests
     public async Task CommitsExpireAfterTheRetention()
     {
         await using TestBroker broker = await Open(
-            s => s with { Groups = s.Groups with { OffsetsRetentionMs = 3_600_000, OffsetsCheckMs = 600_000 } });
+            s => s with
+            {
+                Groups = s.Groups with { OffsetsCheckMs = 600_000 },
+                Defaults = s.Defaults with { OffsetsRetentionMs = 3_600_000 },
+            });
         IGroups groups = broker.Broker.Groups;
         await groups.CommitOk(Group, "t", 0, 5);
         Pass(broker, TimeSpan.FromMinutes(50));
@@ -244,7 +248,11 @@ public sealed class CommitTests
     public async Task AnOldOffsetExpiresWhileACommitOfAnotherPartitionIsInFlight()
     {
         await using TestBroker broker = await Open(
-            s => s with { Groups = s.Groups with { OffsetsRetentionMs = 60_000, OffsetsCheckMs = 3_600_000 } });
+            s => s with
+            {
+                Groups = s.Groups with { OffsetsCheckMs = 3_600_000 },
+                Defaults = s.Defaults with { OffsetsRetentionMs = 60_000 },
+            });
         IGroups groups = broker.Broker.Groups;
         await groups.CommitOk(Group, "t", 0, 5);
         await groups.CommitOk(Group, "t", 1, 0);

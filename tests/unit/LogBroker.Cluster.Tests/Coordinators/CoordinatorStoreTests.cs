@@ -87,7 +87,7 @@ public sealed class CoordinatorStoreTests
     {
         await using TestBroker broker = await TestBroker.Open(with: s => GroupTester.FewPartitions(s) with
         {
-            TopicDefaults = s.TopicDefaults with { DeleteRetentionMs = 0 },
+            Defaults = s.Defaults with { Topic = s.Defaults.Topic with { DeleteRetentionMs = 0 } },
         });
         await broker.Broker.Groups.Coordinate(Group);
         Assert.Equal(24L * 3600 * 1000, broker.Broker.Topics.Find(OffsetsTopic.Name)!.Config.DeleteRetentionMs);

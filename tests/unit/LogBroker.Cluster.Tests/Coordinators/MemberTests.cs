@@ -251,7 +251,8 @@ public sealed class MemberTests
     {
         await using TestBroker broker = await TestBroker.Open(with: s => s with
         {
-            Groups = new GroupSettings { OffsetsPartitions = 1, OffsetsRetentionMs = 60_000, OffsetsCheckMs = 5_000 },
+            Groups = new GroupSettings { OffsetsPartitions = 1, OffsetsCheckMs = 5_000 },
+            Defaults = s.Defaults with { OffsetsRetentionMs = 60_000 },
         });
         await broker.Create("t", 1);
         await broker.Broker.Groups.Coordinate(Group);

@@ -1,5 +1,4 @@
 using LogBroker.Protocol;
-using LogBroker.Storage;
 
 namespace LogBroker.Cluster.Tests;
 
@@ -12,7 +11,7 @@ internal sealed class MetadataScript
     public MetadataScript(int founders)
     {
         FormedVoter[] voters = [.. Enumerable.Range(1, founders).Select(n => new FormedVoter(new NodeId(n), DirectoryOf(n)))];
-        State = new MetadataState(new TopicConfig(), MetadataPartition.TopicWith(Limits.SegmentBytesMin, voters));
+        State = new MetadataState(NodeDefaults.Of(new DefaultValues()), MetadataPartition.TopicWith(Limits.SegmentBytesMin, voters));
         Array.ForEach(voters, v => Register(v.Node.Value));
     }
 

@@ -48,7 +48,7 @@ internal sealed class ScriptedHost : IDisposable
             DiskHeadroomBytes = 0,
             RetentionCheckMs = 1_000,
             MetadataSegmentBytes = MetadataSegmentBytes,
-            TopicDefaults = new TopicConfig { SegmentBytesMax = Limits.SegmentBytesMin },
+            Defaults = new DefaultValues { Topic = new TopicConfig { SegmentBytesMax = Limits.SegmentBytesMin } },
             Cluster = new ClusterSettings
             {
                 Nodes = [new ClusterNode(new NodeId(1), MetadataScript.AddressOf(1))],

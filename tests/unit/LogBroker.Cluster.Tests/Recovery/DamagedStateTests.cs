@@ -161,7 +161,7 @@ public sealed class DamagedStateTests : IDisposable
             DataDirectory = directory,
             DiskHeadroomBytes = 0,
             MetadataSegmentBytes = Limits.SegmentBytesMin,
-            TopicDefaults = new TopicConfig { SegmentBytesMax = Limits.SegmentBytesMin },
+            Defaults = new DefaultValues { Topic = new TopicConfig { SegmentBytesMax = Limits.SegmentBytesMin } },
         };
         Result<Broker> opened = await Broker.OpenAsync(settings, TimeProvider.System, NullLoggerFactory.Instance, new RecordedFailure());
         Assert.True(opened.IsOk, opened.Error?.ToString());

@@ -76,6 +76,7 @@ public sealed class RecoveryTests
     public async Task AMetadataLogOfANewerVersionRefusesTheStart()
     {
         await using TestBroker broker = await TestBroker.Open();
+        Offset end = broker.Broker.Cluster.Metadata.Applied;
         await broker.Broker.StopAsync(CancellationToken.None);
         string file = broker.LogFile("__cluster_metadata");
         using (var builder = new BatchBuilder(1000))
@@ -83,6 +84,7 @@ public sealed class RecoveryTests
             Assert.True(builder.TryAppend(1, OptionalBytes.Null, (ReadOnlySpan<byte>)[9, 1, 2, 3]));
             byte[] batch = builder.Finish().ToArray();
             BatchHeader.StampLeaderEpoch(batch, new Epoch(1));
+            BatchHeader.StampBaseOffset(batch, end);
             long length = broker.Disk.ReadAll(file).Length;
             broker.Disk.CorruptLength(file, length + batch.Length);
             broker.Disk.Corrupt(file, bytes => batch.CopyTo(bytes, (int)length));

@@ -19,7 +19,7 @@ public sealed class ReplicaCountTests
     public void AnEvenFactorIsRaisedWhereThereAreEnoughNodes(int requested, int nodes, int expected)
     {
         var command = new CreateTopicCommand("a", 1, requested, new Dictionary<string, string>(), "", false);
-        Assert.Equal(expected, TopicChecks.Plan(command, new BrokerSettings { DataDirectory = "/data" }, nodes).Value.ReplicationFactor);
+        Assert.Equal(expected, TopicChecks.Plan(command, new DefaultValues(), nodes).Value.ReplicationFactor);
     }
 
     [Fact]

@@ -76,7 +76,8 @@ public sealed class MetadataRecordTests
     public void ApplyingRecordsBuildsTheTopics()
     {
         var state = new MetadataState(
-            new TopicConfig(), MetadataPartition.TopicWith(Limits.SegmentBytesMin, [new FormedVoter(new NodeId(1), default)]));
+            NodeDefaults.Of(new DefaultValues()),
+            MetadataPartition.TopicWith(Limits.SegmentBytesMin, [new FormedVoter(new NodeId(1), default)]));
         foreach (MetadataRecord record in All[..3])
         {
             state.Apply(record, 0, 0);

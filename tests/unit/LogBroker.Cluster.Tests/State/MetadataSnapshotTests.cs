@@ -131,13 +131,14 @@ public sealed class MetadataSnapshotTests
     }
 
     [Fact]
-    public void ASnapshotHasNeitherTheDefaultsNorTheDirectoryIdOfASingleNode()
+    public void ASnapshotHasNeitherTheOwnDefaultsNorTheDirectoryIdOfASingleNode()
     {
         MetadataState before = NewState();
         before.Apply(Created, 0, 0);
         FormedVoter[] renewed = [new(new NodeId(1), new DirectoryId(Orders.Value))];
         var after = new MetadataState(
-            new TopicConfig { Cleanup = TopicCleanup.Compact }, MetadataPartition.TopicWith(Limits.SegmentBytesMin, renewed));
+            NodeDefaults.Of(new DefaultValues { Topic = new TopicConfig { Cleanup = TopicCleanup.Compact } }),
+            MetadataPartition.TopicWith(Limits.SegmentBytesMin, renewed));
         TopicInfo loaded = after.LoadSnapshot(before.WriteSnapshot(), ClusterFeature.All).Value.Topic(Orders)!;
         after.Apply(Created, 0, 0);
         Assert.Equal(Describe(after.Topic(Orders)), Describe(loaded));
@@ -199,7 +200,7 @@ public sealed class MetadataSnapshotTests
     }
 
     private static MetadataState NewState() => new(
-        new TopicConfig(),
+        NodeDefaults.Of(new DefaultValues()),
         MetadataPartition.TopicWith(Limits.SegmentBytesMin, [.. Enumerable.Range(1, 3).Select(id => new FormedVoter(new(id), default))]));
 
     private static MetadataState RandomState(ulong seed)

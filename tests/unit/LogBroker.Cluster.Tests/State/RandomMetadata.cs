@@ -24,6 +24,7 @@ internal sealed class RandomMetadata(ulong seed)
         return _random.Next(36) switch
         {
             0 or 1 or 2 => new TopicCreated(new TopicId(Id()), Name(), 1 + _random.Next(3), 1 + _random.Next(3), Config(), Name()),
+            3 when _random.Chance(0.5) => new DefaultsChanged(Defaults(state)),
             3 or 4 => new ConfigChanged(topic.Id, Config()),
             5 => new PartitionsAdded(topic.Id, topic.PartitionCount + 1),
             6 or 7 => new TopicDeleted(topic.Id),
@@ -146,6 +147,13 @@ internal sealed class RandomMetadata(ulong seed)
             3 => [new AccessChange.OfDecoyKey(Id().ToByteArray())],
             _ => [new AccessChange.OfRule(rule, _random.Chance(0.7))],
         };
+    }
+
+    private ClusterDefaults Defaults(MetadataState state)
+    {
+        var values = new DefaultValues { Topic = new() { RetentionMs = _random.Pick([-1, 5_000]) }, Partitions = 2 + _random.Next(2) };
+        ClusterDefaults next = (state.Defaults.Stored ?? ClusterDefaults.Initial).WithReport(Node(), NodeDefaults.Of(values).Explicit);
+        return next.Settled(Nodes()) with { Set = next.Set.SetItem("cleanup.policy", _random.Pick(["compact", "delete"])) };
     }
 
     private Dictionary<string, string> Config() => _random.Next(4) switch

@@ -45,7 +45,7 @@ internal sealed class TestBroker : IAsyncDisposable
         DiskHeadroomBytes = 0,
         ScrubPeriodMs = 0, // its steps would continue on other threads
         MetadataSegmentBytes = Limits.SegmentBytesMin,
-        TopicDefaults = new TopicConfig { SegmentBytesMax = Limits.SegmentBytesMin },
+        Defaults = new DefaultValues { Topic = new TopicConfig { SegmentBytesMax = Limits.SegmentBytesMin } },
     };
 
     public ILoggerFactory Loggers { get; set; } = NullLoggerFactory.Instance;

@@ -97,7 +97,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
             NodeId = new NodeId(at + 1),
             DiskHeadroomBytes = 0,
             MetadataSegmentBytes = Limits.SegmentBytesMin,
-            TopicDefaults = new TopicConfig { SegmentBytesMax = Limits.SegmentBytesMin },
+            Defaults = new DefaultValues { Topic = new TopicConfig { SegmentBytesMax = Limits.SegmentBytesMin } },
             Groups = new GroupSettings { OffsetsPartitions = 3 },
             CleanerIntervalMs = 20,
             KafkaAddress = () => Volatile.Read(ref KafkaAddresses[at]),

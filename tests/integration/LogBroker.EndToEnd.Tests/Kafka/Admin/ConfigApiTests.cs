@@ -32,7 +32,8 @@ public sealed class ConfigApiTests
     {
         await using AdminListener listener = await AdminListener.OpenAsync(("Kafka:AutoCreateTopics", "false"));
         DescribeConfigsResponse.DescribeConfigsResult node = await DescribeAsync(listener, Node, "1");
-        Assert.All(node.Configs, c => Assert.True(c.ReadOnly));
+        Assert.True(node.Configs.Single(c => c.Name == "auto.create.topics.enable").ReadOnly);
+        Assert.False(node.Configs.Single(c => c.Name == "log.retention.ms").ReadOnly);
         Assert.Equal("false", node.Configs.Single(c => c.Name == "auto.create.topics.enable").Value);
         Assert.Equal("604800000", node.Configs.Single(c => c.Name == "log.retention.ms").Value);
         Assert.Contains(node.Configs, c => c.Name == "inter.broker.protocol.version");
@@ -75,10 +76,42 @@ public sealed class ConfigApiTests
         Assert.Equal(0, (await AlterAsync(listener, Topic, "t", ("cleanup.policy", 3, "delete"))).ErrorCode);
         Assert.Equal("compact", listener.Broker.Topics.Find("t")!.Overrides["cleanup.policy"]);
         Assert.Equal(3, (await AlterAsync(listener, Topic, "nowhere", ("retention.ms", 0, "1"))).ErrorCode);
-        var refused = await AlterAsync(listener, Node, "1", ("log.retention.ms", 0, "1"));
+        var refused = await AlterAsync(listener, Node, "1", ("num.io.threads", 0, "1"));
         Assert.Equal(42, refused.ErrorCode);
-        Assert.Matches("log.retention.ms.*configuration.md.*logbrokerd reload", refused.ErrorMessage);
+        Assert.Matches("num.io.threads.*configuration.md.*logbrokerd reload", refused.ErrorMessage);
         Assert.Equal(0, (await AlterAsync(listener, Node, "1", ("leader.replication.throttled.rate", 1, null))).ErrorCode);
+    }
+
+    [Fact]
+    public async Task A_default_is_set_for_the_default_broker_and_is_described_with_its_source()
+    {
+        await using AdminListener listener = await AdminListener.OpenAsync(("TopicDefaults:RetentionTime", "1h"));
+        await listener.CreateAsync("t");
+        (int Code, string Node, (string Key, sbyte Operation, string? Value)[] Changes)[] rows =
+        [
+            (0, "", [("log.retention.ms", 0, "-7"), ("message.max.bytes", 0, "5000"), ("offsets.retention.minutes", 0, "90")]),
+            (0, "", [("log.cleanup.policy", 2, "compact"), ("message.max.bytes", 1, null)]),
+            (42, "", [("log.roll.ms", 0, "5000"), ("log.retention.bytes", 0, "much")]),
+            (42, "", [("log.roll.ms", 0, "5000"), ("log.roll.ms", 1, null)]),
+            (42, "1", [("log.roll.ms", 0, "5000")]),
+        ];
+        foreach ((int code, string node, (string, sbyte, string?)[] changes) in rows)
+        {
+            var response = await AlterAsync(listener, Node, node, changes);
+            Assert.True(code == response.ErrorCode, $"{changes[0]}: {response.ErrorCode} {response.ErrorMessage}");
+        }
+
+        var older = new AlterConfigsRequest.AlterConfigsResource { ResourceType = Node, ResourceName = "", Configs = [] };
+        var replaced =
+            await listener.RequestAsync<AlterConfigsResponse>(KafkaApi.AlterConfigs, 1, new AlterConfigsRequest { Resources = [older] });
+        Assert.Equal(0, Assert.Single(replaced.Responses).ErrorCode);
+        Assert.Equal(
+            [("log.cleanup.policy", "delete,compact", 3), ("log.retention.ms", "-1", 3), ("offsets.retention.minutes", "90", 3)],
+            (await DescribeAsync(listener, Node, "")).Configs.Select(c => (c.Name, c.Value, (int)c.ConfigSource)));
+        Assert.Equal(
+            [("-1", 3), ("3600000", 4), ("604800000", 5)],
+            (await DescribeAsync(listener, Topic, "t", "retention.ms")).Configs[0].Synonyms.Select(s => (s.Value, (int)s.Source)));
+        Assert.Empty(listener.Broker.Topics.Find("t")!.Overrides);
     }
 
     [Fact]

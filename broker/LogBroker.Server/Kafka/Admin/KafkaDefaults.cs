@@ -1,0 +1,131 @@
+using System.Globalization;
+using LogBroker.Metadata;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server.Kafka;
+
+/// <summary>The cluster's defaults under the names and in the units of Kafka's broker keys. Pure.</summary>
+internal static class KafkaDefaults
+{
+    private const string OffsetsRetentionMinutes = "offsets.retention.minutes";
+
+    /// <summary>The broker keys that are not "log." followed by the topic key.</summary>
+    private static readonly Dictionary<string, string> Names = new(StringComparer.Ordinal)
+    {
+        ["compression.gzip.level"] = "compression.gzip.level",
+        ["compression.lz4.level"] = "compression.lz4.level",
+        ["compression.type"] = "compression.type",
+        ["compression.zstd.level"] = "compression.zstd.level",
+        ["delete.retention.ms"] = "log.cleaner.delete.retention.ms",
+        ["file.delete.delay.ms"] = "log.segment.delete.delay.ms",
+        ["flush.messages"] = "log.flush.interval.messages",
+        ["flush.ms"] = "log.flush.interval.ms",
+        ["max.compaction.lag.ms"] = "log.cleaner.max.compaction.lag.ms",
+        ["max.message.bytes"] = "message.max.bytes",
+        ["min.cleanable.dirty.ratio"] = "log.cleaner.min.cleanable.ratio",
+        ["min.compaction.lag.ms"] = "log.cleaner.min.compaction.lag.ms",
+        ["min.insync.replicas"] = "min.insync.replicas",
+        ["segment.index.bytes"] = "log.index.size.max.bytes",
+        ["segment.jitter.ms"] = "log.roll.jitter.ms",
+        ["segment.ms"] = "log.roll.ms",
+        ["unclean.leader.election.enable"] = "unclean.leader.election.enable",
+        [DefaultKeys.Partitions] = DefaultKeys.Partitions,
+        [DefaultKeys.OffsetsRetention] = OffsetsRetentionMinutes,
+        [DefaultKeys.TransactionalIdExpiry] = DefaultKeys.TransactionalIdExpiry,
+    };
+
+    /// <summary>The broker key of a topic key or of another default.</summary>
+    public static string NameOf(string key) => Names.GetValueOrDefault(key, "log." + key);
+
+    /// <summary>The default that a broker key names, or null.</summary>
+    public static DefaultKey? Find(string name) => DefaultKeys.All.FirstOrDefault(key => NameOf(key.Name) == name);
+
+    /// <summary>All defaults, as the description of a node has them.</summary>
+    public static IEnumerable<KafkaConfigEntry> Of(EffectiveDefaults defaults) =>
+        DefaultKeys.All.Select(key => EntryOf(key, SynonymsOf(key, defaults)));
+
+    /// <summary>The defaults that were set, as the description of the default broker has them.</summary>
+    public static IEnumerable<KafkaConfigEntry> SetIn(EffectiveDefaults defaults) => DefaultKeys.All
+        .Where(key => defaults.SourceOf(key) == DefaultSource.Set)
+        .Select(key => EntryOf(key, SynonymsOf(key, defaults)[..1]))
+        .OrderBy(entry => entry.Name, StringComparer.Ordinal);
+
+    /// <summary>The value in force, and then those that it overrides.</summary>
+    public static KafkaConfigSynonym[] SynonymsOf(DefaultKey key, EffectiveDefaults defaults)
+    {
+        List<KafkaConfigSynonym> synonyms = [];
+        void Add(string value, KafkaConfigSource source) => synonyms.Add(new(NameOf(key.Name), ToKafka(key, value), source));
+
+        if (defaults.SourceOf(key) == DefaultSource.Set)
+        {
+            Add(key.Show(defaults.Values), KafkaConfigSource.DynamicDefaultBroker);
+        }
+
+        if (key.Show(defaults.Configured) != key.BuiltIn)
+        {
+            Add(key.Show(defaults.Configured), KafkaConfigSource.StaticBroker);
+        }
+
+        Add(key.BuiltIn, KafkaConfigSource.Default);
+        return [.. synonyms];
+    }
+
+    /// <summary>The change that a request asks of the default broker. Keys that are no defaults are left out.</summary>
+    /// <param name="changes">The broker keys, each with its new value or with null when it is deleted.</param>
+    /// <param name="validateOnly">True to change nothing.</param>
+    public static Result<DefaultsChange> ChangeOf(IEnumerable<(string Key, string? Value)> changes, bool validateOnly)
+    {
+        var set = new Dictionary<string, string>(StringComparer.Ordinal);
+        var unset = new HashSet<string>(StringComparer.Ordinal);
+        foreach ((string name, string? value) in changes)
+        {
+            if (Find(name) is not { } key)
+            {
+                continue;
+            }
+
+            if (set.ContainsKey(key.Name) || unset.Contains(key.Name))
+            {
+                return new BrokerError(ErrorCode.InvalidArgument, $"{name} is in the request twice");
+            }
+
+            if (value is null)
+            {
+                unset.Add(key.Name);
+            }
+            else
+            {
+                set.Add(key.Name, FromKafka(key, value));
+            }
+        }
+
+        return new DefaultsChange(set, unset, validateOnly);
+    }
+
+    private static KafkaConfigEntry EntryOf(DefaultKey key, KafkaConfigSynonym[] synonyms) =>
+        new(NameOf(key.Name), key.TopicKey is null && key.Type == TopicConfigType.Int64 ? TopicConfigType.Int32 : key.Type,
+            key.Documentation, IsReadOnly: false, synonyms);
+
+    /// <summary>Kafka has both expiries as 32-bit numbers.</summary>
+    private static string ToKafka(DefaultKey key, string value)
+    {
+        long unit = key.Name switch
+        {
+            DefaultKeys.OffsetsRetention => TimeSpan.MillisecondsPerMinute,
+            DefaultKeys.TransactionalIdExpiry => 1,
+            _ => 0,
+        };
+        return unit == 0
+            ? value
+            : Math.Min(long.Parse(value, CultureInfo.InvariantCulture) / unit, int.MaxValue).ToString(CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>To Kafka every negative log.retention.ms means forever.</summary>
+    private static string FromKafka(DefaultKey key, string value) =>
+        (key.Name, long.TryParse(value, CultureInfo.InvariantCulture, out long number)) switch
+        {
+            (DefaultKeys.OffsetsRetention, true) => $"{value.Trim()}m",
+            ("retention.ms", true) when number < 0 => "-1",
+            _ => value,
+        };
+}
