@@ -14,6 +14,18 @@ internal sealed class FrameBudget(long bytesMax)
     private readonly Queue<(int Bytes, TaskCompletionSource Waiter)> _waiting = [];
     private long _reservedBytes;
 
+    /// <summary>True while a request waits for memory.</summary>
+    public bool HasWaiters
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _waiting.Count > 0;
+            }
+        }
+    }
+
     /// <summary>Reserves bytes until <see cref="Return"/> is called.</summary>
     public ValueTask ReserveAsync(int bytes)
     {

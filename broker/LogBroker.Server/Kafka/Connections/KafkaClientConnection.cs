@@ -79,6 +79,13 @@ internal sealed class KafkaClientConnection : IDisposable
             _logRefusal($"the client stalled in the middle of a request for {_options.ReadTimeout.TotalSeconds} s");
             _frames.Abort();
         }
+        else if (_frames.IsHoldingUpOthers)
+        {
+            _logRefusal(
+                $"its request arrives too slowly to be complete in {_options.ReadTimeout.TotalSeconds} s (Limits:MessageReadTimeout), "
+                + "while others wait for its memory; send smaller requests, or raise that limit or Limits:MaxBytesInFlightTotal");
+            _frames.Abort();
+        }
         else if (_frames.IsWritingTooLong)
         {
             _logRefusal($"the client read nothing of its response for {_options.WriteTimeout.TotalSeconds} s");

@@ -23,6 +23,9 @@ internal sealed class KafkaFrames : IDisposable
     /// <summary>Smaller with TLS, so that the client decrypts one chunk while the next is encrypted.</summary>
     private const int TlsChunkBytes = 256 * 1024;
 
+    /// <summary>The share of the read timeout that a request gets before its pace counts.</summary>
+    private const double HeadStart = 0.1;
+
     private readonly KafkaTransport _transport;
     private readonly KafkaAuthentication _auth;
     private readonly KafkaServerOptions _options;
@@ -41,6 +44,9 @@ internal sealed class KafkaFrames : IDisposable
     private long _readingSince;
     private long _writingSince;
 
+    // When a partly received request that holds memory of the budget falls behind its pace, unless more of it arrives; or 0.
+    private long _behindAt;
+
     /// <param name="transport">The connected byte stream.</param>
     /// <param name="auth">Determines whether the client may send large requests.</param>
     /// <param name="server">State shared by all connections.</param>
@@ -58,6 +64,12 @@ internal sealed class KafkaFrames : IDisposable
 
     /// <summary>True when the client has stalled in the middle of a request.</summary>
     public bool IsReadingTooLong => HasTimedOut(ref _readingSince, _options.ReadTimeout);
+
+    /// <summary>
+    /// True when others wait for memory, and this client's request holds some while it arrives too slowly to be complete within the read
+    /// timeout.
+    /// </summary>
+    public bool IsHoldingUpOthers => HasTimedOut(ref _behindAt, TimeSpan.Zero) && _budget.HasWaiters;
 
     /// <summary>True when the client does not read its response.</summary>
     public bool IsWritingTooLong => HasTimedOut(ref _writingSince, _options.WriteTimeout);
@@ -130,9 +142,15 @@ internal sealed class KafkaFrames : IDisposable
             int filled = Math.Min(frame.Length, _headEnd - _headStart);
             _head.AsSpan(_headStart, filled).CopyTo(frame.Memory.Span);
             _headStart += filled;
+            long reservedAt = _options.Time.GetTimestamp();
             while (filled < frame.Length)
             {
                 Volatile.Write(ref _readingSince, _options.Time.GetTimestamp());
+                if (frame.Length > FrameBudget.ExemptBytesMax)
+                {
+                    Volatile.Write(ref _behindAt, reservedAt + TimeAllowedFor((double)filled / frame.Length));
+                }
+
                 int received = await ReceiveAsync(frame.Memory[filled..]);
                 if (received == 0)
                 {
@@ -148,12 +166,17 @@ internal sealed class KafkaFrames : IDisposable
         finally
         {
             Volatile.Write(ref _readingSince, 0);
+            Volatile.Write(ref _behindAt, 0);
             if (!isComplete)
             {
                 frame.Release();
             }
         }
     }
+
+    /// <summary>How long a share of a request may take to arrive, in the unit of timestamps.</summary>
+    private long TimeAllowedFor(double share) =>
+        (long)((HeadStart + share) * _options.ReadTimeout.TotalSeconds * _options.Time.TimestampFrequency);
 
     /// <summary>Returns the number of bytes received; 0 at the end of the stream.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]

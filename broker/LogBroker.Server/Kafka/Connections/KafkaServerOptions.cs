@@ -30,7 +30,7 @@ internal sealed record KafkaServerOptions
     /// <summary>A connection without requests is closed after this time.</summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>The longest wait for the next bytes of a partly received request.</summary>
+    /// <summary>The longest wait for the next bytes of a request, and for all of them while others wait for its memory.</summary>
     public TimeSpan ReadTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The longest time that a client may read nothing of its response.</summary>

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Net.Sockets;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
+using LogBroker.Server.Kafka;
 using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.EndToEnd.Tests;
@@ -140,6 +141,43 @@ public sealed class KafkaLimitTests
         await first.ReceiveAsync<ProduceResponse>();
         await second.ReceiveAsync<ProduceResponse>();
         Assert.Equal(2, held);
+    }
+
+    /// <summary>Three clients on a slow link announced large requests, and no other request above 16 KiB was read any more.</summary>
+    [Fact]
+    [Guarantee("Requests hold bounded memory")]
+    public async Task A_slow_request_is_closed_when_another_waits_for_its_memory()
+    {
+        const int Bytes = 1 << 20;
+        var time = new FakeTimeProvider();
+        var capacity = new KafkaCapacity(Bytes);
+        var produce = new TestProduceHandler((_, _) => Task.FromResult<IKafkaMessage?>(new ProduceResponse()));
+        await using TestKafkaServer server = await TestKafkaServer.StartAsync(
+            options => options with { Capacity = capacity, Time = time }, produce);
+
+        // The test holds the memory first, to see that the slow request is next in line.
+        await capacity.Budget.ReserveAsync(Bytes);
+        await using KafkaConnection slow = await server.ConnectAsync();
+        await slow.SendBytesAsync(new byte[] { 0, 0x10, 0, 0, 0, 0 }); // the first two bytes of 1 MiB
+        await Wait.UntilAsync(() => capacity.Budget.HasWaiters);
+        capacity.Budget.Return(Bytes);
+
+        await using KafkaConnection other = await server.ConnectAsync();
+        Task<ProduceResponse> response = other.RequestAsync<ProduceResponse>(new ProduceRequest { TopicData = [Records(20_000)] }, 3);
+        await Wait.UntilAsync(() => capacity.Budget.HasWaiters);
+        DateTimeOffset beforeStallTimeout = time.GetUtcNow().AddSeconds(29);
+        await Wait.UntilAsync(() =>
+        {
+            if (time.GetUtcNow() < beforeStallTimeout)
+            {
+                time.Advance(TimeSpan.FromMilliseconds(100));
+            }
+
+            return response.IsCompleted;
+        });
+        await response;
+        Assert.Null(await slow.ReceiveFrameAsync());
+        Assert.Contains("arrives too slowly", Assert.Single(server.Lines));
     }
 
     private static ProduceRequest.TopicProduceData Records(int bytes) => new()
