@@ -23,6 +23,9 @@ public abstract record ClassicEvent
     /// <summary>Members leave.</summary>
     public sealed record Left(long RequestId, IReadOnlyList<ClassicIdentity> Members) : ClassicEvent;
 
+    /// <summary>The coordinator has no memory left for a member id that was issued and not used.</summary>
+    public sealed record IdEvicted(string MemberId) : ClassicEvent;
+
     /// <summary><see cref="ClassicEffects.WakeAtMs"/> was reached. Applying this event early or repeatedly is harmless.</summary>
     public sealed record TimePassed : ClassicEvent;
 }

@@ -76,6 +76,15 @@ public sealed partial class ClassicGroupMachine
         }
     }
 
+    /// <summary>Forgets a pending id. A rebalance may have waited only for it; a stable group stays as it is.</summary>
+    private void Evict(string memberId)
+    {
+        if (_pendingIds.Remove(memberId) && State == ClassicGroupState.PreparingRebalance)
+        {
+            Rebalance();
+        }
+    }
+
     private void Add(ClassicEvent.Joined e, string id)
     {
         var member = new ClassicMember(id, e.Join.Member.InstanceId);

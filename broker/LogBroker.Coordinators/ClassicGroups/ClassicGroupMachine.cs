@@ -96,6 +96,9 @@ public sealed partial class ClassicGroupMachine
     /// <summary>Generations that have begun since this coordinator took over.</summary>
     public long Rebalances { get; private set; }
 
+    /// <summary>True for a member id that was issued to a client that has yet to join with it.</summary>
+    public bool IsPending(string memberId) => _pendingIds.ContainsKey(memberId);
+
     /// <summary>Applies an event. Only appends to <paramref name="effects"/> and sets its wake-up time.</summary>
     /// <param name="e">The event.</param>
     /// <param name="nowMs">Monotonic time in milliseconds.</param>
@@ -118,6 +121,9 @@ public sealed partial class ClassicGroupMachine
                 break;
             case ClassicEvent.Left left:
                 Leave(left);
+                break;
+            case ClassicEvent.IdEvicted evicted:
+                Evict(evicted.MemberId);
                 break;
             case ClassicEvent.TimePassed:
                 CheckTimers();

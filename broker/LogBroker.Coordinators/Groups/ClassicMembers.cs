@@ -7,12 +7,14 @@ namespace LogBroker.Coordinators;
 /// Applies the requests of classic members to their group machines, writes the records, and responds after they commit. A request stays
 /// pending here while the group delays it. Used only from the partition's loop.
 /// </summary>
-internal sealed class ClassicMembers(LocalNode self, CoordinatorRuntime runtime, ServedGroups groups, GroupProtocolConverter kinds)
+internal sealed class ClassicMembers(
+    LocalNode self, CoordinatorRuntime runtime, ServedGroups groups, GroupProtocolConverter kinds, MemberIdBudget idBudget)
 {
     private static readonly ClassicEvent TimePassed = new ClassicEvent.TimePassed();
 
     private readonly ClassicEffects _effects = new();
     private readonly Dictionary<long, (string Group, Action<ClassicResponse> Reply)> _pending = [];
+    private readonly IssuedMemberIds _issuedIds = new(idBudget, id => groups.Find(id.Group)?.Classic?.IsPending(id.Member) == true);
     private long _lastRequestId;
 
     /// <summary>Submits a request to a group, which responds immediately or later.</summary>
@@ -26,8 +28,15 @@ internal sealed class ClassicMembers(LocalNode self, CoordinatorRuntime runtime,
 
         long requestId = ++_lastRequestId;
         _pending.Add(requestId, (group.Id, response));
-        Dispatch(group, request(requestId));
+        ClassicEvent input = request(requestId);
+        Dispatch(group, input);
+        if (input is ClassicEvent.Joined joined && group.Classic.IsPending(joined.NewId))
+        {
+            _issuedIds.Add(new IssuedMemberId(group.Id, joined.NewId));
+        }
+
         groups.RemoveIfUnused(group);
+        EvictExcessIds();
     }
 
     /// <summary>Converts a group to the consumer protocol and makes its members rejoin. On error, nothing changes.</summary>
@@ -61,10 +70,25 @@ internal sealed class ClassicMembers(LocalNode self, CoordinatorRuntime runtime,
     {
         Dispatch(group, TimePassed);
         groups.RemoveIfUnused(group);
+        EvictExcessIds();
     }
 
     /// <summary>Fails all pending requests because this node no longer coordinates the groups.</summary>
-    public void FailPending() => FailAll(_ => true, id => CoordinatorErrors.Of(runtime.WhyNotServed(id)));
+    public void Unload()
+    {
+        _issuedIds.Clear();
+        FailAll(_ => true, id => CoordinatorErrors.Of(runtime.WhyNotServed(id)));
+    }
+
+    private void EvictExcessIds()
+    {
+        while (_issuedIds.TryTakeExcess(out IssuedMemberId excess))
+        {
+            CoordinatedGroup group = groups.Find(excess.Group)!;
+            Dispatch(group, new ClassicEvent.IdEvicted(excess.Member));
+            groups.RemoveIfUnused(group);
+        }
+    }
 
     /// <summary>Applies an event to a group machine and carries out its effects: first the record, then the responses.</summary>
     private void Dispatch(CoordinatedGroup group, ClassicEvent input)

@@ -18,7 +18,7 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
 
     public GroupCoordinator(
         LocalNode self, GroupSettings settings, ClusterMetrics metrics, CoordinatorRuntime runtime, ServedGroups groups,
-        TakeoverSummary takeovers, ITransactionRouter router)
+        TakeoverSummary takeovers, ITransactionRouter router, MemberIdBudget idBudget)
     {
         _self = self;
         _settings = settings;
@@ -26,7 +26,7 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         _groups = groups;
         _takeovers = takeovers;
         var kinds = new GroupProtocolConverter(self, runtime, groups);
-        _classic = new ClassicMembers(self, runtime, groups, kinds);
+        _classic = new ClassicMembers(self, runtime, groups, kinds, idBudget);
         Members = new GroupMembers(self, settings, runtime, groups, _classic);
         Classic = new ClassicRequests(self, runtime, groups, kinds, _classic, new ClassicMemberAdapter(runtime, groups, Members));
         Heartbeats = new GroupHeartbeats(runtime, groups, Members);
@@ -140,7 +140,7 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
             group.CloseStreams(Runtime.WhyNotServed(group.Id));
         }
 
-        _classic.FailPending();
+        _classic.Unload();
         _transactions.Unload();
         _offsetWriter.RetryFetches();
         _groups.Clear();

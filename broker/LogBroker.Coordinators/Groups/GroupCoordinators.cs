@@ -27,10 +27,11 @@ internal sealed class GroupCoordinators : IReplicaPlugin
         _settings = settings;
         _cluster = cluster;
         _takeovers = new TakeoverSummary(self.Log);
+        var idBudget = new MemberIdBudget();
         Host = new CoordinatorHost<GroupCoordinator>(
             self, threads, cluster, OffsetsTopic.Kind, settings.WaitingBytesMax,
             runtime => new GroupCoordinator(
-                self, settings, metrics, runtime, new ServedGroups(settings, cluster, Topics), _takeovers, router));
+                self, settings, metrics, runtime, new ServedGroups(settings, cluster, Topics), _takeovers, router, idBudget));
     }
 
     public CoordinatorHost<GroupCoordinator> Host { get; }
