@@ -24,6 +24,7 @@ public sealed class HttpApiApplication(IConsoleHost host, HttpApiLimits limits, 
     private readonly RecordDecoder _decoder = new(time);
     private readonly RequestBodies _bodies = new(limits.BodyBytesMax);
     private readonly SemaphoreSlim _streams = new(limits.StreamsMax);
+    private readonly CallsInFlight _inFlight = new();
 
     /// <summary>Every route as its method and path, with the names of its query parameters.</summary>
     public static IEnumerable<(string Method, string Path, IReadOnlyList<string> Parameters)> Routes =>
@@ -39,7 +40,7 @@ public sealed class HttpApiApplication(IConsoleHost host, HttpApiLimits limits, 
         headers["Cross-Origin-Resource-Policy"] = "same-origin";
         try
         {
-            await CallAsync(context);
+            await _inFlight.RunAsync(() => CallAsync(context));
         }
         catch (Exception e)
         {
@@ -49,6 +50,9 @@ public sealed class HttpApiApplication(IConsoleHost host, HttpApiLimits limits, 
             }
         }
     }
+
+    /// <summary>Refuses further requests and ends streams. Completes when the requests in flight have finished.</summary>
+    public Task DrainAsync() => _inFlight.DrainAsync();
 
     /// <summary>Ends all sessions and cancels their calls.</summary>
     public ValueTask DisposeAsync()
@@ -75,13 +79,15 @@ public sealed class HttpApiApplication(IConsoleHost host, HttpApiLimits limits, 
 
         Session session = use.Session;
         using var timeout = new CancellationTokenSource(route.IsStream ? Timeout.InfiniteTimeSpan : ApiErrors.CallTimeout, time);
-        using var abort = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, session.Ended, timeout.Token);
+        CancellationToken draining = route.IsStream ? _inFlight.Draining : CancellationToken.None;
+        using var abort = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, session.Ended, timeout.Token, draining);
         try
         {
             var call = new ApiCall(new Exchange(context), session, _decoder, time, abort.Token) { Host = host };
             await route.Serve(new HttpCall(call, names, _bodies));
         }
-        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException && session.Ended.IsCancellationRequested)
+        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException
+            && (session.Ended.IsCancellationRequested || draining.IsCancellationRequested))
         {
             BrokerError why = session.User.Revalidate() ?? new BrokerError(ErrorCode.ShuttingDown, "the node is shutting down");
             throw new LogBrokerException(why.Code, why.Message);

@@ -129,7 +129,7 @@ internal static class ServerNode
         StartBackgroundWork(cluster, sampler);
         await UntilStoppedAsync(options, log, signals, removed.Task);
         health.Draining();
-        await StopAsync(options, broker, sampler, grpc, kafka, registry, log);
+        await StopAsync(options, broker, sampler, http, grpc, kafka, registry, log);
         return removed.Task.IsCompleted ? ExitWithError(ServerExit.Configuration, await removed.Task) : ServerExit.Ok;
     }
 
@@ -174,14 +174,17 @@ internal static class ServerNode
         }
     }
 
-    /// <summary>Transfers leadership first, then lets calls finish and flushes the logs.</summary>
+    /// <summary>
+    /// Transfers leadership and lets HTTP requests finish, which are clients of the gRPC port. Then lets the calls of the other ports
+    /// finish, and flushes the logs.
+    /// </summary>
     private static async Task StopAsync(
-        BrokerOptions options, Broker broker, NodeSampler sampler, GrpcServer grpc, KafkaListeners kafka, RegistryListener registry,
-        ILogger log)
+        BrokerOptions options, Broker broker, NodeSampler sampler, HttpServer http, GrpcServer grpc, KafkaListeners kafka,
+        RegistryListener registry, ILogger log)
     {
         long stoppedAt = TimeProvider.System.GetTimestamp();
         var stopTimeout = options.Config.Duration(ConfigTable.NodeStopTimeout);
-        await TransferLeadershipAsync(broker, stopTimeout, log);
+        await Task.WhenAll(http.ConsoleRouter.DrainAsync(stopTimeout), TransferLeadershipAsync(broker, stopTimeout, log));
         await Task.WhenAll(grpc.StopAsync(stopTimeout), kafka.CloseAsync(stopTimeout), registry.CloseAsync(stopTimeout));
         sampler.Dispose();
         await broker.StopAsync(CancellationToken.None);

@@ -22,6 +22,7 @@ public sealed class ConsoleApplication : IAsyncDisposable
     private readonly StaticFiles _files = new();
     private readonly SemaphoreSlim _calls = new(CallsMax);
     private readonly SemaphoreSlim _streams = new(StreamsMax);
+    private readonly CallsInFlight _inFlight = new();
     private readonly IConsoleHost _host;
     private readonly SessionStore _sessions;
     private readonly SignInApi _signIn;
@@ -59,7 +60,7 @@ public sealed class ConsoleApplication : IAsyncDisposable
         var exchange = new Exchange(context);
         try
         {
-            await CallAsync($"{context.Request.Method} {path[ApiPrefix.Length..]}", exchange);
+            await _inFlight.RunAsync(() => CallAsync($"{context.Request.Method} {path[ApiPrefix.Length..]}", exchange));
         }
         catch (Exception e)
         {
@@ -69,6 +70,9 @@ public sealed class ConsoleApplication : IAsyncDisposable
             }
         }
     }
+
+    /// <summary>Refuses further calls and ends streams. Completes when the calls in flight have finished.</summary>
+    public Task DrainAsync() => _inFlight.DrainAsync();
 
     /// <summary>Ends all sessions and cancels their calls.</summary>
     public ValueTask DisposeAsync() => _sessions.DisposeAsync();
@@ -92,12 +96,14 @@ public sealed class ConsoleApplication : IAsyncDisposable
         }
 
         using var timeout = new CancellationTokenSource(route.IsStream ? Timeout.InfiniteTimeSpan : ApiErrors.CallTimeout, _time);
-        using var abort = CancellationTokenSource.CreateLinkedTokenSource(exchange.Context.RequestAborted, session.Ended, timeout.Token);
+        CancellationToken draining = route.IsStream ? _inFlight.Draining : CancellationToken.None;
+        using var abort =
+            CancellationTokenSource.CreateLinkedTokenSource(exchange.Context.RequestAborted, session.Ended, timeout.Token, draining);
         try
         {
             await route.Serve(new ApiCall(exchange, session, _decoder, _time, abort.Token) { Host = _host });
         }
-        catch (OperationCanceledException) when (session.Ended.IsCancellationRequested)
+        catch (OperationCanceledException) when (session.Ended.IsCancellationRequested || draining.IsCancellationRequested)
         {
             throw new LogBrokerException(ErrorCode.ShuttingDown, "the session has ended, or the node is shutting down");
         }

@@ -35,7 +35,8 @@ internal static class ConfigTable
     { AllowsEmpty = true, ShortFlag = "--advertise-kafka" };
 
     public static readonly ConfigKey NodeStopTimeout = new("Node:StopTimeout", ConfigType.Duration, "5s",
-        "On SIGTERM or Ctrl-C, leadership transfer may take this long, then calls in flight as long again. Then logs are flushed.")
+        "On SIGTERM or Ctrl-C, leadership transfer and HTTP requests in flight may take this long, then other calls as long again. "
+        + "Then logs are flushed.")
     { Min = 0, Max = 300_000 };
 
     public static readonly ConfigKey ListenGrpc = new("Listen:Grpc", ConfigType.Endpoint, "127.0.0.1:7070",

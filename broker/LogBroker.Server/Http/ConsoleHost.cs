@@ -32,16 +32,16 @@ internal sealed class ConsoleHost(BrokerOptions options, Authenticator auth, Fun
 
     /// <summary>Loads the console. Not inlined, because compiling the caller would then load the console assembly.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public static (RequestDelegate Serve, IAsyncDisposable End) Start(
+    public static LoadedRoutes Start(
         BrokerOptions options, Authenticator auth, Func<Tuple<string, IPEndPoint, string>?> grpc, ILoggerFactory loggers)
     {
         var console = new ConsoleApplication(new ConsoleHost(options, auth, grpc), auth.Time, loggers.CreateLogger("LogBroker.Console"));
-        return (console.ServeAsync, console);
+        return new LoadedRoutes(console.ServeAsync, console.DrainAsync, console);
     }
 
     /// <summary>The same for the record routes. Half of the port's connections may wait or stream, so that the others find room.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public static (RequestDelegate Serve, IAsyncDisposable End) StartRecords(
+    public static LoadedRoutes StartRecords(
         BrokerOptions options, Authenticator auth, Func<Tuple<string, IPEndPoint, string>?> grpc, ILoggerFactory loggers)
     {
         var limits = new HttpApiLimits(
@@ -49,7 +49,7 @@ internal sealed class ConsoleHost(BrokerOptions options, Authenticator auth, Fun
             StreamsMax: (int)Math.Max(1, options.Config.Number(ConfigTable.MaxHttpConnections) / 2));
         var host = new ConsoleHost(options, auth, grpc) { QuotaClientId = HttpApiApplication.ClientId };
         var records = new HttpApiApplication(host, limits, auth.Time, loggers.CreateLogger("LogBroker.HttpApi"));
-        return (records.ServeAsync, records);
+        return new LoadedRoutes(records.ServeAsync, records.DrainAsync, records);
     }
 
     public bool IsSuperUser(string user) => auth.Options.SuperUsers.Contains(user);

@@ -9,6 +9,9 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Server.Http;
 
+/// <summary>The console or the record routes, without a reference to their assembly.</summary>
+internal sealed record LoadedRoutes(RequestDelegate Serve, Func<Task> Drain, IAsyncDisposable End);
+
 /// <summary>
 /// Routes requests to the web console and to the record routes under /v1, and rejects cross-site ones. It references no type of their
 /// assembly, which is therefore loaded only with the first accepted request. Thread-safe.
@@ -21,8 +24,9 @@ internal sealed class ConsoleRouter(BrokerOptions options, Authenticator auth, I
     private readonly bool _isEnabled = IsOn(options);
     private readonly bool _servesRecords = ServesRecords(options);
     private readonly Lock _lock = new();
-    private (RequestDelegate Serve, IAsyncDisposable End)? _console;
-    private (RequestDelegate Serve, IAsyncDisposable End)? _records;
+    private LoadedRoutes? _console;
+    private LoadedRoutes? _records;
+    private bool _isDraining;
     private volatile Tuple<string, IPEndPoint, string>? _grpc;
 
     /// <summary>What the plain list of pages shows of these routes.</summary>
@@ -98,35 +102,52 @@ internal sealed class ConsoleRouter(BrokerOptions options, Authenticator auth, I
     /// <summary>Serves a request that was not rejected.</summary>
     public Task ServeAsync(IFeatureCollection request)
     {
-        RequestDelegate serve;
+        LoadedRoutes routes;
         lock (_lock)
         {
             if (IsForRecords(request.GetRequiredFeature<IHttpRequestFeature>()))
             {
-                _records ??= ConsoleHost.StartRecords(options, auth, () => _grpc, loggers);
-                serve = _records.Value.Serve;
+                routes = _records ??= ConsoleHost.StartRecords(options, auth, () => _grpc, loggers);
             }
             else
             {
-                _console ??= ConsoleHost.Start(options, auth, () => _grpc, loggers);
-                serve = _console.Value.Serve;
+                routes = _console ??= ConsoleHost.Start(options, auth, () => _grpc, loggers);
+            }
+
+            if (_isDraining)
+            {
+                _ = routes.Drain(); // they may have been loaded only now, and must refuse this request
             }
         }
 
-        return serve(new DefaultHttpContext(request));
+        return routes.Serve(new DefaultHttpContext(request));
+    }
+
+    /// <summary>Refuses further calls, ends streams, and waits for the calls in flight, which need the gRPC port.</summary>
+    public async Task DrainAsync(TimeSpan timeMax)
+    {
+        lock (_lock)
+        {
+            _isDraining = true;
+        }
+
+        Task drained = Task.WhenAll(Loaded().Select(routes => routes.Drain()));
+        await drained.WaitAsync(timeMax).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public async ValueTask DisposeAsync()
     {
-        IAsyncDisposable?[] started;
+        foreach (LoadedRoutes routes in Loaded())
+        {
+            await routes.End.DisposeAsync();
+        }
+    }
+
+    private LoadedRoutes[] Loaded()
+    {
         lock (_lock)
         {
-            started = [_console?.End, _records?.End];
-        }
-
-        foreach (IAsyncDisposable application in started.OfType<IAsyncDisposable>())
-        {
-            await application.DisposeAsync();
+            return [.. new[] { _console, _records }.OfType<LoadedRoutes>()];
         }
     }
 
