@@ -57,6 +57,9 @@ internal sealed class Followers
     /// <summary>True when a majority of the old voter set has the leader's epoch marker.</summary>
     public bool OldSetHasMarker => Quorum.MajorityOffset(_old) is not null;
 
+    /// <summary>True when the log starts of a majority, the leader among them, are known.</summary>
+    public bool MajorityHasReportedLogStart => HasMajorities(v => v == Self || (v.HasVotingRights && v.HasReportedLogStart));
+
     /// <summary>The greatest log start that another voter has reported.</summary>
     public Offset GreatestLogStart
     {

@@ -49,6 +49,9 @@ public sealed class Progress(NodeId voter)
     /// <summary>The log start that the peer last reported in a matching fetch under this directory id.</summary>
     public Offset LogStart { get; private set; }
 
+    /// <summary>True once <see cref="LogStart"/> comes from a fetch.</summary>
+    internal bool HasReportedLogStart { get; private set; }
+
     /// <summary>The number of the latest leadership check (Raft's ReadIndex) that the peer has echoed (R22).</summary>
     public long EchoedCheck { get; private set; }
 
@@ -128,6 +131,7 @@ public sealed class Progress(NodeId voter)
         MatchOffset = null;
         Position = default;
         LogStart = Offset.Zero;
+        HasReportedLogStart = false;
         EchoedCheck = 0;
         ReadmissionCheck = 0;
         ReassignmentId = VoterLists.NoChange;
@@ -199,6 +203,7 @@ public sealed class Progress(NodeId voter)
 
         SentLogStart = Offset.Max(SentLogStart, fetch.LogStart);
         LogStart = Offset.Max(LogStart, fetch.LogStart); // only from a matching fetch: a diverging log's start is meaningless here
+        HasReportedLogStart = true;
         IsParked = true;
         Position = fetch.Appended;
         Durable = fetch.Durable;

@@ -72,6 +72,9 @@ public sealed partial class RaftCore
     /// </summary>
     public Offset PeersLogStart => IsLeader ? _followers.GreatestLogStart : Offset.Zero;
 
+    /// <summary>True on a leader whose own log start, or <see cref="PeersLogStart"/>, covers every acknowledged deletion (R26).</summary>
+    public bool KnowsDeletions => IsLeader && _followers.MajorityHasReportedLogStart;
+
     /// <summary>True when a peer may be readmitted and was not notified since its last fetch (R24).</summary>
     public bool MustSendReadmission(Progress peer) =>
         MayServe && peer.IsParked && !peer.IsInFlight && !peer.IsReadmissionSent && IsReadmissionDue(peer);

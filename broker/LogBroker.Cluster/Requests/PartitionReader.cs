@@ -330,6 +330,11 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
         var options = new LogReadOptions(VerificationOf(command, isFirst)) { FirstBatchBytesMax = isFirst ? null : (int)bytesLeft };
         FetchedItem item = reads.Fetch(request, (int)Math.Min(request.BytesMax, bytesLeft), options, command, isConfirmed);
         command.Idle?.OnRead(index, item, reads.Waiters, changesBefore);
+        if (item.AwaitsLeader)
+        {
+            return item;
+        }
+
         isFinal |= item.Error is not null || (item.Slice.Length > 0 && item.Slice.NextOffset < item.End);
         isFinal |= !isFirst && item is { Slice.Length: 0, IsArchived: false } && request.Offset < item.End; // its first batch does not fit
         if (!isFirst && item.Slice.Length > bytesLeft)

@@ -51,6 +51,11 @@ internal sealed class Leadership(
             AppendMarker(marker);
         }
 
+        if (replica.Core.IsLeader && !replica.View.Serves)
+        {
+            reads.PublishDeletions();
+        }
+
         if (!replica.View.Serves && MayStartServing && !Transfer.IsInProgress)
         {
             StartServing();
@@ -86,6 +91,7 @@ internal sealed class Leadership(
             Transfer.HoldUntilServing();
         }
 
+        reads.PublishDeletions();
         Progress.Update(); // first, so that no thread sees this leader without its report
         string detail = core switch
         {

@@ -205,8 +205,8 @@ internal sealed class ReplicaContext(
     }
 
     /// <summary>
-    /// The error for a read, or null. Records below any replica's high watermark are committed (R29), so a new leader serves them
-    /// immediately, and a follower does if the caller allows it.
+    /// The error for a read, or null. Records below any replica's high watermark are committed (R29), so a new leader need not wait
+    /// for its marker, and a follower serves them if the caller allows it.
     /// </summary>
     public BrokerError? CheckReadable(ReplicaView view, Epoch requested, bool allowsFollower)
     {

@@ -14,6 +14,9 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     private readonly Queue<(Offset Next, int Bytes)> _uncommitted = new();
     private volatile bool _hasServedAsFollower;
 
+    /// <summary>A leader that does not serve yet returns only records from here on: earlier ones may be deleted on a majority.</summary>
+    private long _undeletedFrom = long.MaxValue;
+
     /// <summary>True once a consumer has read here while another node led. Any thread.</summary>
     public bool HasServedAsFollower => _hasServedAsFollower;
 
@@ -49,6 +52,12 @@ internal sealed class ReplicaReads(ReplicaContext replica)
         Offset stableEnd = stable.ReadableEnd(bounds);
         Offset end = command.ReadsUncommitted ? bounds.HighWatermark : stableEnd;
         var fetched = new FetchedItem(error, null!, replica.Start, bounds.HighWatermark, view.Epoch) { StableEnd = stableEnd, End = end };
+        if (error is null && item.Offset < bounds.HighWatermark && MayBeDeleted(item.Offset, view))
+        {
+            error = PartitionErrors.NotYetServing(replica.Name);
+            return fetched with { Error = error, Slice = LogSlice.Empty(item.Offset), AwaitsLeader = true };
+        }
+
         if (error is null && item.Offset < bounds.LogStart)
         {
             return FetchArchived(item, bytesMax, command, fetched);
@@ -105,6 +114,16 @@ internal sealed class ReplicaReads(ReplicaContext replica)
         }
     }
 
+    /// <summary>Publishes what a new leader knows of deletions, and wakes the fetches that wait for it. Partition loop only.</summary>
+    public void PublishDeletions()
+    {
+        long from = replica.Core.KnowsDeletions ? replica.Core.PeersLogStart.Value : long.MaxValue;
+        if (Interlocked.Exchange(ref _undeletedFrom, from) > from)
+        {
+            Waiters.WakeAll();
+        }
+    }
+
     /// <summary>Records bytes appended up to an offset.</summary>
     public void OnAppended(Offset next, int bytes) => _uncommitted.Enqueue((next, bytes));
 
@@ -126,6 +145,10 @@ internal sealed class ReplicaReads(ReplicaContext replica)
 
     /// <summary>Forgets the batches that a truncation to this end removed.</summary>
     public void Truncate(Offset end) => _uncommitted.Keep(g => g.Next <= end);
+
+    /// <summary>R26: a new leader may have missed a deletion that a majority has stored.</summary>
+    private bool MayBeDeleted(Offset offset, ReplicaView view) =>
+        !view.Serves && view.Leader == replica.Self.Id && offset.Value < Volatile.Read(ref _undeletedFrom);
 
     /// <summary>Fetches an offset that the local log does not have.</summary>
     private FetchedItem FetchArchived(in FetchItem item, int bytesMax, FetchCommand command, in FetchedItem fetched)

@@ -73,6 +73,9 @@ public readonly record struct FetchedItem(
 
     /// <summary>Set if the slice is empty because the archive is being read. Completes when the fetch should be repeated.</summary>
     internal Task? Download { get; init; }
+
+    /// <summary>True if the error ends when a new leader has learned what is deleted. That wakes the fetch, so it may wait.</summary>
+    internal bool AwaitsLeader { get; init; }
 }
 
 /// <summary>A fetch response, in request order. Dispose it when its bytes were written.</summary>

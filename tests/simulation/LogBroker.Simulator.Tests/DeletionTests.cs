@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Storage;
 using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
@@ -60,6 +61,43 @@ public sealed class DeletionTests
         Assert.NotEqual(0, electedCount);
     }
 
+    /// <summary>A new leader returned deleted records from its election until its marker was committed.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Guarantee("Retention and compaction remove only what is due")]
+    public void ALeaderThatMissedADeletionReturnsOnlyLaterRecordsBeforeItsMarkerIsCommitted(bool allowsFollower)
+    {
+        int servedEarly = 0;
+        for (ulong seed = 1; seed <= 8; seed++)
+        {
+            Script script = Script.Start(3, seed);
+            script.Create("t");
+            script.Request(b => b.TransferLeader(Topic, new NodeId(1), CancellationToken.None));
+            script.Send(Topic, script.Batch(100));
+            script.Send(Topic, script.Batch(100));
+            script.Converge();
+            script.Cluster.Network.Cut(new NodeId(1), new NodeId(3), resets: false);
+            Assert.True(script.RequestOnce(1, b => b.DeleteRecords(Topic, new Offset(100), false, CancellationToken.None))?.IsOk);
+            script.Node(1).Kill(LossMode.KeepAll);
+
+            PartitionReplica[] others = [.. ((int[])[2, 3]).Select(n => script.Node(n).Broker!.Hosted.Find("t")!.Partitions[0].Replica!)];
+            PartitionReplica missed = others[1];
+            script.RunUntil(() =>
+            {
+                if (missed.View.Leader == new NodeId(3))
+                {
+                    Assert.False(ReturnsRecords(missed, 0, allowsFollower), $"seed {seed}");
+                    servedEarly += !missed.View.Serves && ReturnsRecords(missed, 100, allowsFollower) ? 1 : 0;
+                }
+
+                return others.Any(replica => replica.View.Serves);
+            });
+        }
+
+        Assert.NotEqual(0, servedEarly);
+    }
+
     /// <summary>The damaged follower fetched from inside the batch, and the leader concluded that its own log was damaged.</summary>
     [Theory]
     [InlineData(false)]
@@ -111,5 +149,13 @@ public sealed class DeletionTests
         Assert.Null(response);
         script.Run(10_000);
         Assert.Equal(ErrorCode.OutcomeUnknown, response?.Error?.Code);
+    }
+
+    private static bool ReturnsRecords(PartitionReplica replica, long offset, bool allowsFollower)
+    {
+        var item = new FetchItem(Topic, new Offset(offset), 1 << 20, Epoch.None);
+        var command = new FetchCommand([item], 1, 1 << 20, 0) { AllowsFollower = allowsFollower };
+        using LogSlice slice = replica.Reads.Fetch(item, 1 << 20, new(Verification.OnRead), command, isConfirmed: false).Slice;
+        return slice.Length > 0;
     }
 }
