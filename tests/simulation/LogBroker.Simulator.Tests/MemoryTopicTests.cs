@@ -52,4 +52,44 @@ public sealed class MemoryTopicTests
         Assert.Equal(1, known.Losses);
         Assert.All(script.Cluster.Nodes, n => Assert.Null(n.Store.Get(StateKey.Of(known.Id, StateKind.ReplicaIdentity))));
     }
+
+    /// <summary>Batches are in flight at every moment of the change, and the replicas apply it at different times.</summary>
+    [Fact]
+    [Guarantee("Acknowledged means durable")]
+    public void WhileATopicChangesToFsyncAReceiptReportsOnlyAnFsyncThatAMajorityHasCompleted()
+    {
+        for (ulong seed = 1; seed <= 6; seed++)
+        {
+            Script script = Script.Start(3, seed);
+            script.Create("t", config: new Dictionary<string, string> { ["durability"] = "memory" });
+            script.Request(b => b.TransferLeader(Partition, new NodeId(1), CancellationToken.None));
+            script.Send(Partition, script.Batch(1));
+            script.Converge();
+            foreach (SimNode node in script.Cluster.Nodes)
+            {
+                node.Pace = new SimPace { DiskTicksMax = SimScheduler.Ms(20) };
+            }
+
+            var receipts = new List<(ReachedDurability Reported, int Fsynced)>();
+            var link = new ClientLink(3);
+            bool HasFsynced(SimNode node, Offset offset) =>
+                node.Broker!.Hosted.Find("t")!.Partitions[0].Replica!.Log.Bounds.Durable.Offset > offset;
+            void Send() => script.Clients.Produce(link, new NodeId(1), Partition, script.Batch(1), (_, outcome) =>
+            {
+                Assert.Null(outcome.Error);
+                receipts.Add((outcome.Durability, script.Cluster.Nodes.Count(node => HasFsynced(node, outcome.BaseOffset))));
+            });
+            for (int ms = 0; ms < 500; ms++)
+            {
+                script.Cluster.Scheduler.After(SimScheduler.Ms(ms), Send);
+            }
+
+            script.Run(20);
+            var fsync = new Dictionary<string, string> { ["durability"] = "fsync" };
+            script.Request(b => b.AlterTopic(new AlterTopicCommand("t", fsync, [], false), CancellationToken.None));
+            script.RunUntil(() => receipts.Count == 500);
+            Assert.Equal([ReachedDurability.QuorumMemory, ReachedDurability.QuorumFsync], receipts.Select(r => r.Reported).Distinct());
+            Assert.All(receipts.Where(r => r.Reported == ReachedDurability.QuorumFsync), r => Assert.InRange(r.Fsynced, 2, 3));
+        }
+    }
 }
