@@ -12,10 +12,14 @@ internal static class InternalReplicas
     /// <summary>Computes the target assignments of the internal partitions that need to change.</summary>
     /// <param name="map">The cluster, with the nodes that are leaving.</param>
     /// <param name="nodesOf">A partition's assignment before adjustment; null skips the partition.</param>
-    public static List<WantedNodes> Fit(ClusterMap map, Func<PartitionInfo, IReadOnlyList<NodeId>?> nodesOf)
+    public static List<WantedNodes> Fit(ClusterMap map, Func<PartitionInfo, IReadOnlyList<NodeId>?> nodesOf) =>
+        Fit(map, map.Topics.Topics.Where(t => t.IsInternal), nodesOf);
+
+    /// <summary>Adapts the partitions of any topics as if they were internal.</summary>
+    public static List<WantedNodes> Fit(ClusterMap map, IEnumerable<TopicInfo> topics, Func<PartitionInfo, IReadOnlyList<NodeId>?> nodesOf)
     {
         var wanted = new List<WantedNodes>();
-        foreach (TopicInfo topic in map.Topics.Topics.Where(t => t.IsInternal))
+        foreach (TopicInfo topic in topics)
         {
             Dictionary<NodeId, int> replicaCounts =
                 PartitionInfo.AllOf(topic).SelectMany(p => nodesOf(p) ?? p.FinalNodes).CountBy(n => n).ToDictionary();

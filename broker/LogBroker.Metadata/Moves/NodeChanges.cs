@@ -103,13 +103,14 @@ internal static class NodeChanges
     }
 
     /// <summary>
-    /// The controller's automatic follow-up: removes leaving nodes that are in no assignment, and adapts internal partitions to a
+    /// The controller's automatic follow-up: removes leaving nodes that are in no assignment, and adapts partitions to a
     /// membership change. A target assignment that is newer than that change is kept.
     /// </summary>
     public static MoveDecision FollowUp(ClusterMap map)
     {
-        List<WantedNodes> wanted = InternalReplicas.Fit(
-            map, p => (p.Target?.ReassignmentId ?? p.ReassignmentId) < map.Members.ChangedAt ? p.FinalNodes : null);
+        bool PredatesChange(PartitionInfo p) => (p.Target?.ReassignmentId ?? p.ReassignmentId) < map.Members.ChangedAt;
+        List<WantedNodes> internals = InternalReplicas.Fit(map, p => PredatesChange(p) ? p.FinalNodes : null);
+        List<WantedNodes> wanted = ClusterGrowth.AddTo(map, internals, PredatesChange);
         return new MoveDecision([.. map.Nodes.Where(n => n.IsLeaving && HasNoReplicas(map, n)).Select(n => Removal(map, n))], wanted);
     }
 
@@ -128,8 +129,17 @@ internal static class NodeChanges
         // Internal partitions come first, so their reassignments start first. A repeated request leaves them unchanged.
         List<WantedNodes> wanted = InternalReplicas.Fit(
             map.WithLeaving(node), p => member.IsLeaving && !p.FinalNodes.Contains(node) ? null : Replaced(p.FinalNodes));
+        bool replacesOneOfTwo = by != NodeId.None && map.Nodes.Count(n => !n.IsLeaving && n.Node != node) == 2;
         foreach (PartitionInfo partition in map.Partitions.Where(p => !p.Topic.IsInternal && p.FinalNodes.Contains(node)))
         {
+            NodeId origin = ClusterGrowth.OriginOf(partition);
+            if (replacesOneOfTwo && origin != NodeId.None)
+            {
+                bool stays = origin != node && map.Find(origin) is { IsReachable: true };
+                wanted.Add(new WantedNodes(partition.Name, [stays ? origin : by]));
+                continue;
+            }
+
             IReadOnlyList<NodeId> nodes = spread.GetValueOrDefault(partition.Name) ?? Replaced(partition.FinalNodes);
             if (nodes.Count < partition.FinalNodes.Count)
             {
@@ -139,6 +149,7 @@ internal static class NodeChanges
             wanted.Add(new WantedNodes(partition.Name, nodes));
         }
 
+        wanted = ClusterGrowth.AddTo(map.WithLeaving(node), wanted, _ => true);
         if (HasNoReplicas(map, member))
         {
             return new MoveDecision([Removal(map, member)], wanted);

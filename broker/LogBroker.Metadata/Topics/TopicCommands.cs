@@ -241,6 +241,11 @@ internal sealed class TopicCommands(
             }
 
             TopicInfo info = found.Value.Info;
+            if (info.ReplicationFactor == 1 && info.TargetOf(0) is { } growing)
+            {
+                info = info with { ReplicationFactor = growing.Nodes.Count }; // no later move would grow the new partitions
+            }
+
             int more = partitions - info.PartitionCount;
             BrokerError? refusal = TopicChecks.CheckPartitionCount(info, partitions)
                 ?? TopicChecks.Capacity(cluster.Hosted.PartitionCount, more)

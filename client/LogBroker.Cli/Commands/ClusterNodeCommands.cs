@@ -25,6 +25,7 @@ internal static class ClusterNodeCommands
                 ("cluster reassign --apply --wait", "gives it its share of the partitions"),
             ],
             Details = "The node starts with an empty data directory, and existing partitions do not move to it automatically.\n"
+                + "But when a cluster gets its third node, every partition with one replica gets three.\n"
                 + "Add the node's own settings to the printed command: --data-dir, client addresses and rack.",
             Run = async (context, ct) =>
             {
@@ -60,7 +61,8 @@ internal static class ClusterNodeCommands
                 ("cluster replace-node 3 7", "shows what will be copied, and asks for confirmation"),
                 ("cluster replace-node 3 7 --wait -y", "node 3 is removed when this returns"),
             ],
-            Details = "The new node copies from the leaders, so the old one need not run. A removed node never rejoins automatically.",
+            Details = "The new node copies from the leaders, so the old one need not run. A removed node never rejoins automatically.\n"
+                + "If two nodes remain, partitions that have grown from one replica to three return to one.",
             Run = (context, ct) =>
             {
                 int id = NodeIdArguments.Parse(context.Arguments.GetRequiredValue(old));

@@ -57,6 +57,7 @@ public sealed class ControllerTests
         scenario.Add(2, 3);
         scenario.Until(() => ReplicaCounts() is [3, 3, 3], "the broker's own partitions have three replicas");
 
+        scenario.Reassign(3); // the user's partition has grown too, and a removal takes no replica from it
         scenario.Remove(1);
         scenario.Remove(2);
         scenario.Destroy(1);

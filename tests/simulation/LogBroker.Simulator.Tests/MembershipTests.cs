@@ -35,7 +35,7 @@ public sealed class MembershipTests
         }
 
         scenario.Add(2, 3);
-        scenario.Reassign(1, 2, 3);
+        scenario.Until(() => scenario.Voters == "{1,2,3}", "the partition has grown with its cluster");
         scenario.UntilMoved();
         Assert.Equal("{1,2,3}", MoveScript.VotersOf(scenario.Metadata));
         scenario.Node(1).Kill(LossMode.LoseUnsynced);
@@ -52,6 +52,22 @@ public sealed class MembershipTests
         scenario.Node(3).Kill(LossMode.LoseUnsynced);
         scenario.Node(3).Start();
         scenario.End("{3}");
+    }
+
+    [Fact]
+    public void APartitionThatIsAddedWhileItsTopicGrowsGetsThreeReplicas()
+    {
+        var scenario = new MoveScript(nodes: 1, spares: 2);
+        scenario.Add(2);
+        scenario.Throttle(1);
+        scenario.Add(3);
+        TopicInfo Topic() => scenario.Node(1).Broker!.Topics.Find("t")!;
+        scenario.Until(() => Topic().TargetOf(0) is not null, "the partition grows");
+        scenario.Script.Request(b => b.AddPartitions(new AddPartitionsCommand("t", 2, false), CancellationToken.None));
+        scenario.Until(() => Topic().PartitionCount == 2, "the partition is added");
+        Assert.Equal((1, 3), (Topic().NodesOf(0).Count, Topic().NodesOf(1).Count));
+        scenario.Throttle(0);
+        scenario.End("{1,2,3}");
     }
 
     [Theory]

@@ -151,6 +151,11 @@ public sealed class ChartTests(PackagesFixture packages)
         await MainJob.DoAsync(Logbroker);
         foreach (Release release in (Release[])[large, small])
         {
+            if (release == small && few == 1)
+            {
+                await Logbroker("cluster", "reassign", "--replicas", "1", "--apply", "--wait"); // the partitions grew with the cluster
+            }
+
             foreach (ContainerSpec step in release.JobSteps(image, admin))
             {
                 (await network.RunAsync(clientHost, step.With("LOGBROKER_TIMEOUT=2m"))).MustSucceed();
