@@ -15,6 +15,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
 {
     private readonly ReplicaEnvironment _env;
     private readonly DataDirectory _directory;
+    private readonly DeletionClockFile _clockFile;
     private readonly IStateStore? _ownedState;
     private readonly ChangeLock _changes;
     private readonly LogScans _scans;
@@ -42,12 +43,13 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
     internal Broker(
         BrokerSettings settings, ReplicaEnvironment env, ClusterView cluster, TableHost tables, DataDirectory directory,
-        IStateStore? ownedState)
+        DeletionClockFile clockFile, IStateStore? ownedState)
     {
         (LocalNode self, LogEnvironment logs, IBrokerThreads threads, PeerRouter peers, ClusterMetrics metrics) = env;
         _env = env;
         Cluster = cluster;
         _directory = directory;
+        _clockFile = clockFile;
         _ownedState = ownedState;
         _changes = new ChangeLock(threads.Changes);
 
@@ -191,7 +193,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
             _ticks.Add(watches.Tick, _registry.Tick, _calls.Tick, _leaderships.Tick, moves.Tick, balance.Tick, _copies.Tick, repairs.Tick);
         }
 
-        _ticks.Add(replicas.Tick, TickPlugins, replicas.Maintain, _scrubber.Tick, defaults.Tick);
+        _ticks.Add(replicas.Tick, TickPlugins, replicas.Maintain, _scrubber.Tick, defaults.Tick, () => clockFile.Tick(self, threads));
 
         CoordinatorTopic TopicOf(CoordinatorTopicPlan plan) => new(self, plan, peers, cluster, controller, _topics, watches);
     }
@@ -480,6 +482,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         }
 
         _scrubber.Close();
+        _clockFile.Close(_env.Self);
         WriteOrFail("marker of a clean shutdown", _directory.MarkCleanShutdown);
     }
 

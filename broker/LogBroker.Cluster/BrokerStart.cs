@@ -125,6 +125,8 @@ internal sealed class BrokerStart
         }
 
         IStateStore state = deps.State ?? ownedState!;
+        var clockFile = new DeletionClockFile(deps.Disk, directory.Path, log);
+        DeletionClockState? earlierClock = directory.IsNew ? null : clockFile.Load(settings.ClockJumpHoldMs);
         if (Attach(deps, directory, state, log, out bool isNewDisk, out KnownNodes? nodes) is { } failure)
         {
             return failure;
@@ -162,7 +164,9 @@ internal sealed class BrokerStart
             Directory = disk,
             ReplicaDirectory = disk,
             Log = log,
+            EarlierDeletionClock = earlierClock,
         };
+        clockFile.Store(self);
         var cluster = new ClusterView(NodeDefaults.Of(settings));
         var boot = new BootId(settings.NewId());
         NodeDisks? disks = nodes is null ? null : NodeDisks.Begin(state, threads.HardStates, boot, nodes.Peers, directory, isNewDisk);
@@ -173,7 +177,8 @@ internal sealed class BrokerStart
             MoveBytesPerSecond = () => cluster.MoveBytesPerSecond,
         };
         ITableStore OpenTables() => deps.Tables ?? (deps.State is null ? directory.OpenTableStore() : new MemoryTableStore());
-        var broker = new Broker(settings, env, cluster, Own(new TableHost(OpenTables, threads, cluster, metrics)), directory, ownedState);
+        TableHost tables = Own(new TableHost(OpenTables, threads, cluster, metrics));
+        var broker = new Broker(settings, env, cluster, tables, directory, clockFile, ownedState);
         deps.OnCreated?.Invoke(broker);
         BrokerError? error = await broker.Start(progress, cancellation);
         return error is null ? broker : error;

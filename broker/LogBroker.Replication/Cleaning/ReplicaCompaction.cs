@@ -68,7 +68,8 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
 
         // Hooks.Applied protects tombstones that a materialized table has not read; without them it would keep their keys forever.
         return replica.Log.PlanCompaction(
-            replica.Self.DeletionClockMs, replica.Producers.Table.KeptBefore(end), replica.Hooks.Applied, replica.Context.Stable);
+            replica.Self.DeletionClockMs, replica.Producers.Table.KeptBefore(end), replica.Hooks.Applied, replica.Context.Stable,
+            latestMs: replica.Self.WallClockMs);
     }
 
     private void Finish(CompactionResult? result)

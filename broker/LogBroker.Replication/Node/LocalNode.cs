@@ -10,8 +10,8 @@ namespace LogBroker.Replication;
 internal sealed class LocalNode(TimeProvider time, bool hasPeers = false)
 {
     private readonly long _started = time.GetTimestamp();
-    private readonly long _wallAtStartMs = time.GetUtcNow().ToUnixTimeMilliseconds();
     private DeletionClock? _deletionClock;
+    private DeletionClock? _keyExpiryClock;
 
     public required NodeSettings Settings { get; init; }
 
@@ -32,6 +32,9 @@ internal sealed class LocalNode(TimeProvider time, bool hasPeers = false)
 
     /// <summary>The cluster's defaults, as of the applied metadata.</summary>
     public DefaultValues Defaults { get => Volatile.Read(ref field) ?? Settings.Defaults; set => Volatile.Write(ref field, value); }
+
+    /// <summary>The deletion clock of the last run; null for a new data directory.</summary>
+    public DeletionClockState? EarlierDeletionClock { get; init; }
 
     public TimeProvider Time => time;
 
@@ -63,24 +66,13 @@ internal sealed class LocalNode(TimeProvider time, bool hasPeers = false)
     }
 
     /// <summary>
-    /// The earliest time, for what cannot be undone. It follows a forward jump only after a delay. It is 0, so that nothing is old, until
-    /// the clocks of a majority are known.
+    /// The earliest time, for what cannot be undone. It follows a forward jump, and the time since the last run, only after a delay. It is
+    /// 0, so that nothing is old, until the clocks of a majority are known.
     /// </summary>
-    public long DeletionClockMs
-    {
-        get
-        {
-            ClockEstimate estimate = Clock.Estimate;
-            if (estimate.Basis == ClockBasis.None)
-            {
-                return 0;
-            }
+    public long DeletionClockMs => Read(DeletionClock);
 
-            long monotonicMs = MonotonicMs;
-            long nowMs = estimate.EarliestMs(MachineClockMs, monotonicMs);
-            return LazyInitializer.EnsureInitialized(ref _deletionClock, () => NewDeletionClock(_wallAtStartMs)).At(nowMs, monotonicMs);
-        }
-    }
+    /// <summary>The same, but it accepts the time at the start: a key that expired while the node was down is free at once.</summary>
+    public long KeyExpiryClockMs => Read(KeyExpiryClock);
 
     /// <summary>Monotonic time in milliseconds, for deadlines and expiry, which clock jumps must not affect.</summary>
     public long MonotonicMs => Time.GetElapsedTime(_started).Ticks / TimeSpan.TicksPerMillisecond;
@@ -89,20 +81,34 @@ internal sealed class LocalNode(TimeProvider time, bool hasPeers = false)
     public ClockReport ReportClocks() => new(MachineClockMs, Clock.Estimate.HasAgreedTime ? WallClockMs : 0);
 
     /// <summary>Updates <see cref="Clock"/>. Tick thread only.</summary>
-    public void CompareClocks(IReadOnlyList<ClusterNode> others)
+    public void CompareClocks(IReadOnlyList<ClusterNode> others) => Clock.Update(others, MachineClockMs, MonotonicMs);
+
+    /// <summary>Lets the delayed clocks see the time, also if nothing reads them, and returns what the next run continues from.</summary>
+    public DeletionClockState? CaptureDeletionClock()
     {
-        long ownMs = MachineClockMs;
-        long monotonicMs = MonotonicMs;
-        bool hadAgreedTime = Clock.Estimate.HasAgreedTime;
-        Clock.Update(others, ownMs, monotonicMs);
-        ClockEstimate estimate = Clock.Estimate;
-        long nowMs = estimate.EarliestMs(ownMs, monotonicMs);
-        if (estimate.HasAgreedTime && !hadAgreedTime)
-        {
-            Volatile.Write(ref _deletionClock, NewDeletionClock(nowMs - monotonicMs)); // the first agreement is no jump
-        }
+        _ = KeyExpiryClockMs;
+        _ = DeletionClockMs;
+        return DeletionClock.StateAt(MonotonicMs);
     }
 
-    private DeletionClock NewDeletionClock(long wallAtStartMs) =>
-        new(wallAtStartMs, Settings.ClockJumpHoldMs, (byMs, heldMs) => ReplicationLog.ClockJumped(Log, byMs / 1000, heldMs / 1000));
+    private DeletionClock DeletionClock => LazyInitializer.EnsureInitialized(
+        ref _deletionClock, () => new(EarlierDeletionClock, Settings.ClockJumpHoldMs, LogJump));
+
+    private DeletionClock KeyExpiryClock => LazyInitializer.EnsureInitialized(
+        ref _keyExpiryClock, () => new(earlier: null, Settings.ClockJumpHoldMs, onJump: static (_, _) => { }));
+
+    private long Read(DeletionClock clock)
+    {
+        ClockEstimate estimate = Clock.Estimate;
+        if (estimate.Basis == ClockBasis.None)
+        {
+            return 0;
+        }
+
+        long monotonicMs = MonotonicMs;
+        long nowMs = estimate.EarliestMs(MachineClockMs, monotonicMs);
+        return estimate.IsKnown ? clock.At(nowMs, monotonicMs) : clock.AtMost(nowMs, monotonicMs);
+    }
+
+    private void LogJump(long byMs, long heldMs) => ReplicationLog.ClockJumped(Log, byMs / 1000, heldMs / 1000);
 }

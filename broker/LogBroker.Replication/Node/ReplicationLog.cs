@@ -60,8 +60,17 @@ internal static partial class ReplicationLog
     public static partial void ProtocolViolation(ILogger log, int node, string partition, long count);
 
     [LoggerMessage(3031, LogLevel.Warning,
-        "The clock jumped forward by {Seconds} s: time-based deletion ignores the jump until it has lasted {HeldSeconds} s")]
+        "The clock jumped forward by {Seconds} s, or the node was down for so long: time-based deletion ignores that until the node has "
+        + "run for another {HeldSeconds} s")]
     public static partial void ClockJumped(ILogger log, long seconds, long heldSeconds);
+
+    [LoggerMessage(3096, LogLevel.Information,
+        "The time of the last run is unknown, so nothing is deleted by age for {HeldSeconds} s (Storage:ClockJumpHold): {Reason}")]
+    public static partial void DeletionClockUnknown(ILogger log, string reason, long heldSeconds);
+
+    [LoggerMessage(3097, LogLevel.Warning,
+        "The deletion clock cannot be stored, which may delay deletion by age after the next start; trying again each minute: {Reason}")]
+    public static partial void DeletionClockNotStored(ILogger log, string reason);
 
     [LoggerMessage(3220, LogLevel.Information, "Partition {Partition} has caught up with a new leader, and its vote counts in full again")]
     public static partial void DoubtEnded(ILogger log, string partition);

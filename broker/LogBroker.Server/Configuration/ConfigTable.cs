@@ -122,8 +122,9 @@ internal static class ConfigTable
     public static readonly ConfigKey IndexIntervalBytes = Topic("Storage:IndexIntervalBytes", ConfigType.Bytes, "index.interval.bytes");
 
     public static readonly ConfigKey ClockJumpHold = new("Storage:ClockJumpHold", ConfigType.Duration, "1h",
-        "After the system clock jumps forward by more than ten minutes, retention, compaction and the expiry of committed offsets "
-        + "delete nothing based on the new time for this long. 0: the new time applies immediately.")
+        "After the system clock jumps forward by more than ten minutes, or as long a downtime, retention, compaction and the "
+        + "expiry of committed offsets delete nothing based on the new time until the node has run this long. "
+        + "0: the new time applies immediately.")
     { Min = 0, Sets = (s, n) => s with { ClockJumpHoldMs = n } };
 
     public static readonly ConfigKey CleanerInterval = new("Storage:CleanerInterval", ConfigType.Duration, "15s",

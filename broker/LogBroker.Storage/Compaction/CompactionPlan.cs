@@ -45,6 +45,9 @@ public sealed class CompactionPlan
 
     internal long NowMs { get; }
 
+    /// <summary>For stamps. <see cref="NowMs"/> may lag, and a tombstone with its stamp would expire when it catches up.</summary>
+    internal long LatestMs { get; init; }
+
     internal KeptBatches Kept { get; }
 
     /// <summary>Tombstones at or after this offset are kept, however old they are.</summary>
@@ -60,7 +63,7 @@ public sealed class CompactionPlan
     internal ITransactionOutcomes? Transactions { get; init; }
 
     /// <summary>The expiry time for tombstones that are seen for the first time.</summary>
-    internal long HorizonMs => Config.DeleteRetentionMs > long.MaxValue - NowMs ? long.MaxValue : NowMs + Config.DeleteRetentionMs;
+    internal long HorizonMs => Config.DeleteRetentionMs > long.MaxValue - LatestMs ? long.MaxValue : LatestMs + Config.DeleteRetentionMs;
 
     internal void Release()
     {

@@ -63,7 +63,7 @@ internal sealed class LogCompaction(
     }
 
     public CompactionPlan? Plan(
-        PartitionLog owner, long nowMs, KeptBatches kept, Offset? tombstonesStayFrom, ITransactionOutcomes? transactions)
+        PartitionLog owner, long nowMs, long latestMs, KeptBatches kept, Offset? tombstonesStayFrom, ITransactionOutcomes? transactions)
     {
         log.RequireUsable();
         if (log.Damage is not null || !log.Config.IsCompacted || log.Map.Tail is null)
@@ -87,6 +87,7 @@ internal sealed class LogCompaction(
 
         return new CompactionPlan(owner, log.Config, segments, firstDirty, nowMs, kept)
         {
+            LatestMs = latestMs,
             TombstonesStayFrom = tombstonesStayFrom ?? new Offset(long.MaxValue),
             LastOffset = log.Bounds.HighWatermark - 1,
             Transactions = transactions,

@@ -354,13 +354,15 @@ public sealed class PartitionLog : IDisposable
     /// Plans a compaction of everything that may be compacted: closed segments that are committed, durable and older than
     /// min.compaction.lag.ms. Null when nothing is dirty and no tombstone has expired. A plan must be run, because it holds its segments.
     /// </summary>
-    /// <param name="nowMs">The broker's clock.</param>
+    /// <param name="nowMs">The time by which tombstones have expired.</param>
     /// <param name="kept">The last batches of producers that are alive.</param>
     /// <param name="tombstonesStayFrom">Tombstones and transaction markers from here on stay; null when none must be kept.</param>
     /// <param name="transactions">Null for a log without transactions.</param>
+    /// <param name="latestMs">The latest time that it may be, from which new tombstones are kept; null for the same time.</param>
     public CompactionPlan? PlanCompaction(
-        long nowMs, KeptBatches kept, Offset? tombstonesStayFrom = null, ITransactionOutcomes? transactions = null) =>
-        _compaction.Plan(this, nowMs, kept, tombstonesStayFrom, transactions);
+        long nowMs, KeptBatches kept, Offset? tombstonesStayFrom = null, ITransactionOutcomes? transactions = null,
+        long? latestMs = null) =>
+        _compaction.Plan(this, nowMs, latestMs ?? nowMs, kept, tombstonesStayFrom, transactions);
 
     /// <summary>
     /// Replaces segments by the files that a compaction made of them; durable when it returns. Segments that were deleted meanwhile are

@@ -84,11 +84,11 @@ internal sealed class AppendConditions(PartitionReplica replica, ReplicaTable ta
     }
 
     /// <summary>
-    /// Uses the deletion clock, so a forward clock jump expires no key: a write that such an expiry allowed could not be undone.
+    /// A forward clock jump expires no key at once: a write that such an expiry allowed could not be undone.
     /// </summary>
     private long VersionOf(TableView view, TailKeys tail, ReadOnlyMemory<byte> key)
     {
-        long nowMs = replica.Self.DeletionClockMs;
+        long nowMs = replica.Self.KeyExpiryClockMs;
         if (tail.TryFind(key, out TailKey newest))
         {
             return !newest.IsTombstone && view.IsVisible(newest.Offset, newest.TimestampMs, nowMs) ? newest.Offset : -1;

@@ -29,7 +29,14 @@ internal sealed class Accidents(SimCluster cluster, Swarm swarm, Action<string, 
         {
             count("wrong clock", node, n => n.WallOffsetTicks = _random.Pick([-30, 30]) * TimeSpan.TicksPerDay);
         }
+
+        if (swarm.AllClocksMayBeAhead && cluster.Nodes.All(HasRun) && _random.Chance(0.7))
+        {
+            count("clock ahead", node, n => n.WallOffsetTicks = 30 * TimeSpan.TicksPerDay);
+        }
     }
+
+    private static bool HasRun(SimNode node) => node.Disk.PeekFile("/data/" + DeletionClockFile.Name) is not null;
 
     /// <summary>Picks a random file, usually a segment.</summary>
     private string? PickFile(SimNode node, string directory)

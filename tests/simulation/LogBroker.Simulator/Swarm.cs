@@ -98,6 +98,14 @@ internal sealed record Swarm
     /// <summary>The chance that the victim restarts with its clock a month ahead or behind.</summary>
     public double WrongClocks { get; init; }
 
+    /// <summary>
+    /// True if any node, also a majority or a single node, may restart with its clock a month ahead. That needs checks that allow for clock
+    /// jumps, and a run without new data directories, which accept the first time that they get.
+    /// </summary>
+    public bool AllClocksMayBeAhead => ClockJumpsPerSecond > 0
+        && this is { Wipes: 0, Membership: null, Sickness: null, SicknessAfterHealing: null, LosesMajority: false }
+        && !RestoresAllNodes;
+
     /// <summary>True if a partition loses its majority to damage after the healing, and is recovered.</summary>
     public bool HasDamagedPartition { get; init; }
 

@@ -46,6 +46,23 @@ public sealed class WrongClockTests
         script.AssertServes(0, 13);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    [Guarantee("A clock jump deletes nothing at once")]
+    public void NodesThatAllStartAMonthAheadDeleteNothing(int nodes)
+    {
+        int[] all = [.. Enumerable.Range(1, nodes)];
+        using var script = Start(nodes, all);
+        script.Commit("group", T, 5);
+        script.Restart(all, node => node.WallOffsetTicks = 30 * TimeSpan.TicksPerDay);
+        script.Script.Run(10_000);
+        script.Restart([1], _ => { });
+        script.Script.Run(10_000);
+        script.AssertServes(0, 12);
+        Assert.Equal(5, script.Committed("group", T));
+    }
+
     [Fact]
     public void WithoutAMajorityRecordsExpireByTheLastAgreedTime()
     {

@@ -45,5 +45,52 @@ public sealed class DeletionClockTests
         Assert.Empty(_reported);
     }
 
-    private DeletionClock New(long holdMs = HourMs) => new(1_000_000, holdMs, (byMs, heldMs) => _reported.Add((byMs, heldMs)));
+    [Fact]
+    public void AFurtherJumpHasItsOwnHoldTime()
+    {
+        DeletionClock clock = New();
+        Assert.Equal(0, LeadOf(clock, DayMs, 0));
+        Assert.Equal(0, LeadOf(clock, 30 * DayMs, HourMs - 1));
+        Assert.Equal(DayMs, LeadOf(clock, 30 * DayMs, HourMs));
+        Assert.Equal(DayMs, LeadOf(clock, 30 * DayMs, (2 * HourMs) - 2));
+        Assert.Equal(30 * DayMs, LeadOf(clock, 30 * DayMs, (2 * HourMs) - 1));
+    }
+
+    [Fact]
+    public void JumpsBeyondTheLimitAreHeldAtLeastAsLong()
+    {
+        DeletionClock clock = New();
+        for (int i = 1; i <= 100; i++)
+        {
+            Assert.Equal(0, LeadOf(clock, i * DayMs, i));
+        }
+
+        Assert.Equal(DeletionClock.JumpsMax, clock.StateAt(100)!.Jumps.Count);
+        Assert.Equal((DeletionClock.JumpsMax - 1) * DayMs, LeadOf(clock, 100 * DayMs, HourMs + 99));
+        Assert.Equal(100 * DayMs, LeadOf(clock, 100 * DayMs, HourMs + 100));
+    }
+
+    [Fact]
+    public void JitterMovesNothingOfAHeldJumpIntoTheTime()
+    {
+        DeletionClock clock = New();
+        Assert.All(Enumerable.Range(0, 1_000), ms => Assert.Equal(0, LeadOf(clock, DayMs + (ms % 2), ms)));
+    }
+
+    [Fact]
+    public void ATimeThatIsUncertainCapsTheClockAndDoesNotSetItBack()
+    {
+        DeletionClock clock = New();
+        Assert.Equal(500, clock.AtMost(500, 1));
+        Assert.Equal(1_000_002, clock.AtMost(DayMs, 2));
+        Assert.Equal(0, LeadOf(clock, 0, 3));
+        Assert.Empty(_reported);
+    }
+
+    /// <summary>How much of the wall clock's lead over its original course the deletion clock has accepted.</summary>
+    private static long LeadOf(DeletionClock clock, long wallLeadMs, long monotonicMs) =>
+        clock.At(1_000_000 + monotonicMs + wallLeadMs, monotonicMs) - 1_000_000 - monotonicMs;
+
+    private DeletionClock New(long holdMs = HourMs) =>
+        new(new DeletionClockState(1_000_000, []), holdMs, (byMs, heldMs) => _reported.Add((byMs, heldMs)));
 }

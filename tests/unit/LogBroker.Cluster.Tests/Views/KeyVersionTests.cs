@@ -73,6 +73,17 @@ public sealed class KeyVersionTests
     }
 
     [Fact]
+    public async Task AKeyThatExpiredWhileTheNodeWasDownIsFreeAtOnce()
+    {
+        await using TestBroker broker = await TableTests.Open(("table.ttl.ms", "60000"));
+        await Set(broker, "a", "1", -1);
+        await broker.Broker.StopAsync(CancellationToken.None);
+        broker.Time.WallLead = TimeSpan.FromDays(1);
+        await broker.Open();
+        Assert.Null((await Set(broker, "a", "2", -1)).Error);
+    }
+
+    [Fact]
     public void TheKeyIndexOfTheLogTailIsBoundedInBytes()
     {
         var tail = new TailKeys(Offset.Zero);
