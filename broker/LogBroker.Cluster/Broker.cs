@@ -21,7 +21,6 @@ public sealed class Broker : IBroker, IAsyncDisposable
     private readonly LogScans _scans;
     private readonly MetadataFollower _metadata;
     private readonly TopicCommands _topics;
-    private readonly ProducerIdAllocator _producerIds;
     private readonly Leaderships _leaderships;
     private readonly PartitionRecoveries _recoveries;
     private readonly CopyClient _copies;
@@ -81,7 +80,6 @@ public sealed class Broker : IBroker, IAsyncDisposable
         Defaults = defaults;
         var membership = new Membership(self, logs, peers, threads, directory, _changes, cluster, controller, _metadata, defaults);
         _topics = new TopicCommands(self, peers, threads, directory, _changes, cluster, controller, watches);
-        _producerIds = new ProducerIdAllocator(cluster, controller);
         Access = new AccessCommands(cluster, controller);
         _leaderships = new Leaderships(self, peers, cluster, controller, watches);
 
@@ -314,7 +312,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _writer.RecordRefusal(partition, header, callback);
 
     public ValueTask<Result<ProducerIdentity>> InitProducer(ProducerIdentity? current, CancellationToken cancellation) =>
-        _producerIds.Init(current, cancellation);
+        new(ProducerIds.Init(current, _env.Self.Settings));
 
     public ValueTask<Result<FetchedSlices>> Fetch(FetchCommand command, CancellationToken cancellation) =>
         _reader.Fetch(command, cancellation);

@@ -43,7 +43,7 @@ public interface IBroker
     /// <param name="callback">The callback of the connection's other batches. It is not called.</param>
     void RecordRefusal(TopicPartition partition, ReadOnlySpan<byte> header, IProduceCallback callback);
 
-    /// <summary>Allocates a producer id durably, or the next epoch of a given one.</summary>
+    /// <summary>Returns a random producer id, or the next epoch of a given one. Any node can, also without a controller.</summary>
     ValueTask<Result<ProducerIdentity>> InitProducer(ProducerIdentity? current, CancellationToken cancellation);
 
     /// <summary>Long poll: waits for the minimum bytes, a partition error, or the timeout. The caller disposes the response.</summary>

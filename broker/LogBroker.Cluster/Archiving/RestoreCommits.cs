@@ -10,7 +10,7 @@ namespace LogBroker.Cluster;
 internal sealed class RestoreCommits(
     ArchiveNode node, Controller controller, TopicCommands topics, SourceCluster source, CancellationToken cancellation)
 {
-    /// <summary>More than the source can have allocated after its last backup (A20).</summary>
+    /// <summary>More than a source of version 0.6.0 can have allocated after its last backup (A20).</summary>
     private const long ProducerIdGap = 1_000_000_000;
     private const int RegistryBytesPerCommit = 256 * 1024;
     private const int AccessChangesPerCommit = 200;

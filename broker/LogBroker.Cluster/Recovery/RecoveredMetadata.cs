@@ -8,7 +8,7 @@ namespace LogBroker.Cluster;
 /// <remarks>Rule numbers refer to docs/internals/replication.md and docs/internals/archive.md.</remarks>
 internal static class RecoveredMetadata
 {
-    /// <summary>More producer ids than a lost log tail can have allocated.</summary>
+    /// <summary>More producer ids than version 0.6.0 can have allocated in a lost log tail.</summary>
     public const int ProducerIdGap = 1_000_000_000;
 
     private const int ClusterRecordCount = 3;

@@ -71,7 +71,7 @@ public sealed partial class MetadataState(NodeDefaults ownDefaults, TopicInfo me
     /// <summary>The deleted topics, until all nodes have removed their files.</summary>
     public ImmutableDictionary<TopicId, DeletedTopic> Deleted { get; private set; } = [];
 
-    /// <summary>The first producer id that has not been reserved.</summary>
+    /// <summary>The next sequential producer id. Only version 0.6.0 issues those, and it needs this after a downgrade.</summary>
     public ProducerId NextProducerId { get; private set; } = new(1);
 
     /// <summary>Applies one committed record.</summary>

@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
 using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Kafka;
@@ -8,11 +6,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server.Kafka;
 
-/// <summary>
-/// InitProducerId. A transactional id goes to its coordinator. Any other producer gets a producer id with 62 random bits, enough to avoid
-/// collisions, so any node can issue one without coordination, even when there is no controller. The controller's sequential ids are
-/// smaller.
-/// </summary>
+/// <summary>InitProducerId. A transactional id goes to its coordinator. Any other producer gets a new id from this node.</summary>
 internal sealed class InitProducerIdHandler(IBroker broker)
     : KafkaHandler<InitProducerIdRequest, InitProducerIdResponse>(KafkaApi.InitProducerId, 0, AdvertisedVersionMax)
 {
@@ -20,7 +14,6 @@ internal sealed class InitProducerIdHandler(IBroker broker)
     private const short AdvertisedVersionMax = 5;
 
     private const short FirstVersionWithFenced = 4;
-    private const long RandomIdMin = 1L << 62;
 
     protected override async ValueTask<InitProducerIdResponse?> RespondAsync(InitProducerIdRequest request, KafkaCall call)
     {
@@ -45,7 +38,7 @@ internal sealed class InitProducerIdHandler(IBroker broker)
         }
         else if (request.TransactionalId is null)
         {
-            result = new ProducerIdentity(NewId(), 0);
+            result = await broker.InitProducer(current: null, call.Aborted);
         }
         else
         {
@@ -65,17 +58,4 @@ internal sealed class InitProducerIdHandler(IBroker broker)
         request.TransactionalId!,
         request.TransactionTimeoutMs,
         request.ProducerId == -1 ? null : new ProducerIdentity(new ProducerId(request.ProducerId), request.ProducerEpoch));
-
-    private static ProducerId NewId()
-    {
-        Span<byte> bytes = stackalloc byte[sizeof(long)];
-        ProducerId id;
-        do
-        {
-            RandomNumberGenerator.Fill(bytes);
-            id = new ProducerId(RandomIdMin | (BinaryPrimitives.ReadInt64LittleEndian(bytes) & (RandomIdMin - 1)));
-        }
-        while (id.IsForDeadLetters);
-        return id;
-    }
 }

@@ -258,7 +258,6 @@ public sealed class RestoreTests
 
         var rule = new AccessRule("User:ann", AccessOperation.Read, AccessResource.Topic, "t");
         s.Script.Request(b => new ValueTask<Result<AccessChange[]>>(b.Access.Change(_ => [new AccessChange.OfRule(rule, true)], default)));
-        s.Script.Request(b => b.InitProducer(null, default));
         s.UntilUploaded();
         return s;
     }
@@ -288,7 +287,7 @@ public sealed class RestoreTests
             ["2 c=3", "3 a=4"], table.Where(r => r.Value is not null).Select(r => $"{r.Offset} {Text(r.Key)}={Text(r.Value)}").Order());
         Assert.Equal(new Offset(5 + Gap), s.TryWrite(Table, "d", "5").BaseOffset);
         Assert.Equal(1, s.Leader(ClusterLog).Node.Broker!.Access.State.Rules.Count);
-        Assert.InRange(s.Call(ClusterLog, b => b.InitProducer(null, default)).Value.Id.Value, Gap, long.MaxValue);
+        Assert.InRange(s.Leader(ClusterLog).Node.Broker!.Cluster.Metadata.State.NextProducerId.Value, Gap, long.MaxValue);
         return report;
     }
 

@@ -26,15 +26,15 @@ public sealed class IdempotenceTests
     }
 
     [Fact]
-    public async Task AKnownProducerGetsItsNextEpochAndAnUnknownIdIsRefused()
+    public async Task AKnownProducerGetsItsNextEpochAndAReservedIdIsRefused()
     {
         await using TestBroker broker = await TestBroker.Open();
         ProducerIdentity producer = (await broker.Broker.InitProducer(null, CancellationToken.None)).Value;
         Assert.Equal(producer with { Epoch = 1 }, (await broker.Broker.InitProducer(producer, CancellationToken.None)).Value);
         ProducerIdentity last = producer with { Epoch = short.MaxValue };
         ProducerIdentity fresh = (await broker.Broker.InitProducer(last, CancellationToken.None)).Value;
-        Assert.True(fresh.Id.Value > producer.Id.Value && fresh.Epoch == 0);
-        foreach (long id in new long[] { 900, 1 << 30, 0, -1 })
+        Assert.True(fresh.Id != producer.Id && fresh.Epoch == 0);
+        foreach (long id in new[] { 1L << 61, ProducerId.ForDeadLetters(7).Value, 0, -1 })
         {
             var invented = new ProducerIdentity(new ProducerId(id), 0);
             Assert.Equal(ErrorCode.UnknownProducer, (await broker.Broker.InitProducer(invented, CancellationToken.None)).Error!.Code);
@@ -42,6 +42,8 @@ public sealed class IdempotenceTests
 
         await broker.Restart();
         Assert.Equal(producer with { Epoch = 1 }, (await broker.Broker.InitProducer(producer, CancellationToken.None)).Value);
+        var sequential = new ProducerIdentity(new ProducerId(900), 0); // from version 0.6.0
+        Assert.Equal(sequential with { Epoch = 1 }, (await broker.Broker.InitProducer(sequential, CancellationToken.None)).Value);
     }
 
     [Theory]

@@ -238,7 +238,12 @@ internal sealed class TestBroker : IAsyncDisposable
         }
     }
 
-    private Guid NextId() => new(Interlocked.Increment(ref _ids), 0, 0, new byte[8]);
+    /// <summary>The last eight bytes differ too, because the broker takes its random numbers from them.</summary>
+    private Guid NextId()
+    {
+        int id = Interlocked.Increment(ref _ids);
+        return new Guid(id, 0, 0, BitConverter.GetBytes((long)id));
+    }
 }
 
 /// <summary>The pending result of one produced batch.</summary>
