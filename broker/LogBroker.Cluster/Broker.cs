@@ -127,7 +127,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _messages.On<MetadataEndMessage>((from, message) => barrier.Receive(from, message.Frame));
 
         // The schema registry.
-        _registry = new RegistryCommands(self, peers, threads, cluster, controller, watches);
+        var skip = new SchemaIdSkip(self, logs.State, threads, cluster, controller);
+        _registry = new RegistryCommands(self, peers, threads, cluster, controller, watches, skip);
         Schemas = new BrokerSchemas(cluster, barrier.Pass, watches, _registry);
         _messages.On<RegistryMessage>((from, message) => _registry.Receive(from, message.Frame));
 

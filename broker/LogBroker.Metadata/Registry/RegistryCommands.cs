@@ -6,7 +6,8 @@ namespace LogBroker.Metadata;
 
 /// <summary>Carries changes of the schema registry from any node to the controller, and executes them there. Thread-safe.</summary>
 internal sealed class RegistryCommands(
-    LocalNode self, PeerRouter peers, IBrokerThreads threads, ClusterView cluster, Controller controller, TickWatches watches)
+    LocalNode self, PeerRouter peers, IBrokerThreads threads, ClusterView cluster, Controller controller, TickWatches watches,
+    SchemaIdSkip skip)
 {
     /// <summary>Long enough for the election of a controller.</summary>
     private const int RetryForMs = 10_000;
@@ -74,7 +75,11 @@ internal sealed class RegistryCommands(
         }
     }
 
-    public void Tick() => _pending.Tick();
+    public void Tick()
+    {
+        _pending.Tick();
+        skip.Tick();
+    }
 
     public void Stop() => _pending.Stop();
 
@@ -135,6 +140,12 @@ internal sealed class RegistryCommands(
     private async Task<Result<RegistryOutcome>> Commit(RegistryCommand command)
     {
         Result<SchemaPlan> plan = SchemaRules.Plan(cluster.Metadata.State.Schemas, command);
+        bool givesId = command.Register is not null && plan is { IsOk: true, Value.Change.Stored.Schema: not null };
+        if (givesId && skip.IsDue)
+        {
+            plan = await skip.Commit() ?? SchemaRules.Plan(cluster.Metadata.State.Schemas, command);
+        }
+
         if (!plan.IsOk || plan.Value.Change is not { } change)
         {
             return plan.IsOk ? plan.Value.Outcome : plan.Error;

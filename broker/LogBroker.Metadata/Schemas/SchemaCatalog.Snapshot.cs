@@ -37,6 +37,7 @@ public sealed partial record SchemaCatalog
         {
             Revision = stored.Revision,
             HighestId = stored.HighestId,
+            SkippedInEpoch = new Epoch(stored.SkippedInEpoch),
             LoggedBytes = stored.LoggedBytes,
             ForgottenBytes = stored.ForgottenBytes,
             ByGuid = stored.Guids.ToImmutableDictionary(owners => owners.Guid.ToId(), owners => owners.Ids.ToImmutableList()),
@@ -51,6 +52,7 @@ public sealed partial record SchemaCatalog
         {
             Revision = Revision,
             HighestId = HighestId,
+            SkippedInEpoch = SkippedInEpoch.Value,
             LoggedBytes = LoggedBytes,
             ForgottenBytes = ForgottenBytes,
             Schemas =

@@ -39,6 +39,9 @@ public sealed partial record SchemaCatalog
     /// <summary>The ids of which nothing else is known any more. One that <see cref="OwnerOf(int)"/> finds may be among them.</summary>
     internal RetiredIds Retired { get; private init; } = RetiredIds.None;
 
+    /// <summary>The leader epoch of the last <see cref="SchemaIdSkip"/>, or none.</summary>
+    internal Epoch SkippedInEpoch { get; private init; }
+
     private long HighestId { get; init; }
 
     private ImmutableSortedDictionary<string, SubjectInfo> ByName { get; init; } =
@@ -133,9 +136,9 @@ public sealed partial record SchemaCatalog
         ? (int)HighestId + 1
         : Enumerable.Range(1, int.MaxValue).First(id => !ById.ContainsKey(id) && !Retired.Contains(id));
 
-    /// <summary>Skips ids that a lost end of the metadata log may have given (G1).</summary>
+    /// <summary>Skips ids that a lost end of the metadata log may have given (G1). Its epochs may have been another cluster's.</summary>
     internal SchemaCatalog AfterRecovery(int highestKnown = 0) =>
-        this with { HighestId = Math.Max(HighestId, highestKnown) + RegistryLimits.RecoveryIdGap };
+        this with { HighestId = Math.Max(HighestId, highestKnown) + RegistryLimits.RecoveryIdGap, SkippedInEpoch = Epoch.None };
 
     /// <summary>What a change adds to <see cref="LoggedBytes"/>.</summary>
     internal static long LoggedBytesOf(RegistryChange change) => change.CalculateSize() + OverheadBytes;
@@ -149,7 +152,7 @@ public sealed partial record SchemaCatalog
         {
             { Stored: { } stored } => next.Store(subject, stored),
             { Deleted: { } deleted } => next.Delete(subject, [.. deleted.Versions], deleted.Permanent),
-            { Retired: { } retired } => next with { Retired = Retired.With(retired) },
+            { Retired: { } retired } => next.Retire(retired),
             _ => next.Put(WithSettings(subject, change.Settings)),
         };
     }
@@ -175,6 +178,14 @@ public sealed partial record SchemaCatalog
         ByName = IsEmpty(subject) ? ByName.Remove(subject.Name) : ByName.SetItem(subject.Name, subject),
         Bytes = Bytes + BytesOf(subject) - BytesOf(Subject(subject.Name)),
     };
+
+    private SchemaCatalog Retire(RegistryChange.Types.IdsRetired retired)
+    {
+        SchemaCatalog next = this with { Retired = Retired.With(retired) };
+        return retired is { SkippedInEpoch: > 0, Bounds: [.., var last] }
+            ? next with { HighestId = Math.Max(HighestId, last), SkippedInEpoch = new Epoch(retired.SkippedInEpoch) }
+            : next;
+    }
 
     private SchemaCatalog Store(SubjectInfo subject, RegistryChange.Types.VersionStored stored)
     {
