@@ -37,6 +37,10 @@ internal static partial class BrokerLog
         "restored.signal: all nodes are restored from backups; writes acknowledged after the earliest backup began may be lost")]
     public static partial void Restored(ILogger log);
 
+    [LoggerMessage(3047, LogLevel.Warning,
+        "The files of this single node were copied since its last start, so it starts as with restored.signal")]
+    public static partial void SingleNodeCopied(ILogger log);
+
     [LoggerMessage(3070, LogLevel.Error, "Startup is waiting for free disk space and will resume automatically: {Reason}")]
     public static partial void StartupDiskFull(ILogger log, string reason);
 }

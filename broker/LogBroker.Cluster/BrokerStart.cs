@@ -207,6 +207,13 @@ internal sealed class BrokerStart
             BrokerLog.StateLost(log);
         }
 
+        if (!directory.IsRestored && SingleNodeFiles.AreCopied(directory, state))
+        {
+            BrokerLog.SingleNodeCopied(log);
+            directory.SignalRestore();
+        }
+
+        SingleNodeFiles.Accept(directory, state);
         directory.RecoverJournal(state, deps.Loggers.CreateLogger("LogBroker.Storage"));
         isNewDisk = condition != StateCondition.Intact;
         nodes = null;

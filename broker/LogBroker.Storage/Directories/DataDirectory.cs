@@ -57,7 +57,7 @@ public sealed record PartitionDirectory(string TopicDirectory, int Index, string
 ///   nodes.json               the members of a cluster whose nodes change, as last known; written by the broker
 ///   clean-shutdown           present after a clean shutdown, removed at start
 ///   deletion-clock           the time by which the last run deleted; written by the broker
-///   restored.signal          created by an operator who restored all nodes, removed at start
+///   restored.signal          created by an operator who restored all nodes, or by a copied single node; removed at start
 ///   journal/                 the <see cref="Journal"/> of a busy node; replayed and removed at start, removed at a clean shutdown
 ///   state/                   the state store
 ///   tables/                  materialized tables, created on first use; rebuilt from the logs if missing or damaged

@@ -166,6 +166,26 @@ public sealed class RecoveredAbortTests
         AssertIsHidden(script);
     }
 
+    /// <summary>The operator forgets <c>restored.signal</c>.</summary>
+    [Fact]
+    public void ASingleNodeWhoseFilesWereCopiedAbortsOpenTransactionsOnce()
+    {
+        using AccidentScript script = Start(1, [1]);
+        var aborted = new ForgottenAbort(script.Script.Clients, T, _withdrawn);
+        script.Await(aborted.Write());
+        SimDiskCopy backup = script.Node(1).Copy();
+        script.Await(aborted.Abort());
+        script.Restart([1], node => node.Restore(backup));
+        Assert.Equal(ErrorCode.ProducerFenced, script.Await(aborted.BeginNext())?.Code);
+        AssertIsHidden(script);
+        Assert.Contains(3047, script.Node(1).Warnings);
+
+        Epoch restored = script.Replica(1, T)!.View.Epoch;
+        script.Restart([1], _ => { });
+        script.Write(1);
+        Assert.Equal(restored.Next, script.Replica(1, T)!.View.Epoch);
+    }
+
     /// <summary>The steps of docs/operations/damaged-data.md.</summary>
     [Fact]
     public void ASingleNodeThatIsRepairedAbortsOpenTransactions()

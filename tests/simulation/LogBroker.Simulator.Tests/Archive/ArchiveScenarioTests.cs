@@ -186,7 +186,7 @@ public sealed class ArchiveScenarioTests
 
         using var s = new ArchiveScript(nodes: 1, friday.Store.Objects);
         s.Script.Node(1).Kill(LossMode.KeepAll);
-        s.Script.Node(1).Restore(monday);
+        s.Script.Node(1).Restore(monday, isSnapshot: true);
         s.Script.Node(1).Start();
         s.Until(() => s.Status(T).Problem.Contains("they reach offset 30, but the log ends at 10", StringComparison.Ordinal));
         s.Write(T, 40);

@@ -125,7 +125,7 @@ public sealed class BackupTests
 
         using var s = new ArchiveScript(nodes: 1, friday.Store.Objects);
         s.Script.Node(1).Kill(LossMode.KeepAll);
-        s.Script.Node(1).Restore(monday);
+        s.Script.Node(1).Restore(monday, isSnapshot: true);
         s.Script.Node(1).Start();
         bool IsRefused() => s.Status(Table).Problem.Contains("of another history", StringComparison.Ordinal);
         s.Until(IsRefused);

@@ -196,7 +196,7 @@ public sealed class OldHistoryTests
         // This copy has deleted its first ten records locally, which a replica of the other history had not.
         using var s = new ArchiveScript(nodes: 1, early);
         s.Script.Node(1).Kill(LossMode.KeepAll);
-        s.Script.Node(1).Restore(monday);
+        s.Script.Node(1).Restore(monday, isSnapshot: true);
         s.Script.Node(1).Start();
         Assert.True(s.Alter("local.retention.ms=1000 segment.ms=1000").IsOk);
         s.UntilOnlyArchived(T);
@@ -253,7 +253,7 @@ public sealed class OldHistoryTests
         var s = new ArchiveScript(nodes: 1, new(tuesday.Store.Objects, StringComparer.Ordinal));
         s.Store.IsUnmounted = isStoreOut;
         s.Script.Node(1).Kill(LossMode.KeepAll);
-        s.Script.Node(1).Restore(monday);
+        s.Script.Node(1).Restore(monday, isSnapshot: true);
         s.Script.Node(1).Start();
         return s;
     }

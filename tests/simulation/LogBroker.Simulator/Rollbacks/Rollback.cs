@@ -124,10 +124,11 @@ internal sealed class Rollback
         StopAll();
         foreach ((SimNode node, SimDiskCopy copy) in _cluster.InService.Zip(copies))
         {
-            node.Restore(copy, isSnapshot: _clients.Random.Chance(0.5));
+            bool isSnapshot = _clients.Random.Chance(0.5);
+            node.Restore(copy, isSnapshot);
 
-            // A single node needs no restored.signal, unless it has transactions.
-            if (!_cluster.IsStandalone || _swarm.Transactions is not null)
+            // A single node detects copied files. After a snapshot it needs restored.signal only if it has transactions.
+            if (!_cluster.IsStandalone || (isSnapshot && _swarm.Transactions is not null))
             {
                 node.Disk.Open("/data/restored.signal", DiskAccess.CreateNew).Dispose();
             }
