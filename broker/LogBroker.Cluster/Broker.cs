@@ -482,7 +482,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
         _scrubber.Close();
         _clockFile.Close(_env.Self);
-        WriteOrFail("marker of a clean shutdown", _directory.MarkCleanShutdown);
+        WriteOrFail("marker of a clean shutdown", () => _directory.MarkCleanShutdown(replicas.Select(replica => replica.Log)));
     }
 
     private void WriteOrFail(string what, Action write)

@@ -14,10 +14,10 @@ public sealed partial class DataDirectory
 
         if (meta is not null)
         {
-            bool wasClean = disk.FileExists(path + "/" + CleanShutdownName);
+            bool wasClean = disk.FileExists(path + "/" + CleanShutdownFile.Name);
             if (wasClean)
             {
-                disk.DeleteFile(path + "/" + CleanShutdownName);
+                disk.DeleteFile(path + "/" + CleanShutdownFile.Name);
                 disk.SyncDirectory(path);
             }
 

@@ -55,7 +55,7 @@ public sealed record PartitionDirectory(string TopicDirectory, int Index, string
 ///   LOCK                     held while a process uses the directory
 ///   meta.json                <see cref="MetaFile"/>
 ///   nodes.json               the members of a cluster whose nodes change, as last known; written by the broker
-///   clean-shutdown           present after a clean shutdown, removed at start
+///   clean-shutdown           <see cref="CleanShutdownFile"/>: present after a clean shutdown, removed at start
 ///   deletion-clock           the time by which the last run deleted; written by the broker
 ///   restored.signal          created by an operator who restored all nodes, or by a copied single node; removed at start
 ///   journal/                 the <see cref="Journal"/> of a busy node; replayed and removed at start, removed at a clean shutdown
@@ -74,7 +74,6 @@ public sealed record PartitionDirectory(string TopicDirectory, int Index, string
 public sealed partial class DataDirectory : IDisposable
 {
     private const string LockName = "LOCK";
-    private const string CleanShutdownName = "clean-shutdown";
     private const string StateName = "state";
     private const string TablesName = "tables";
     private const string TopicsName = "topics";
@@ -362,23 +361,13 @@ public sealed partial class DataDirectory : IDisposable
     public static IReadOnlyList<PartitionDirectory> ListPartitions(IDisk disk, string dataDirectory) =>
         new TopicDirectories(disk, dataDirectory + "/" + TopicsName).List();
 
-    /// <summary>Writes the clean-shutdown marker. Call last, before <see cref="Dispose"/>.</summary>
-    public void MarkCleanShutdown()
-    {
-        string path = Path + "/" + CleanShutdownName;
-        _disk.DeleteFile(path);
-        try
-        {
-            using IDiskFile file = _disk.Open(path, DiskAccess.CreateNew);
-            file.Sync();
-        }
-        catch (DiskFullException)
-        {
-            return; // the next start runs a full recovery
-        }
-
-        _disk.SyncDirectory(Path);
-    }
+    /// <summary>Writes the clean-shutdown marker with the bounds of these closed logs. Call last, before <see cref="Dispose"/>.</summary>
+    public void MarkCleanShutdown(params IEnumerable<PartitionLog> logs) => CleanShutdownFile.Write(
+        _disk,
+        Path,
+        from log in logs
+        where log.Damage is null
+        select new StoppedLog(log.Directory[(Path.Length + 1)..], log.Bounds.LogStart, log.Bounds.Appended, log.SegmentCount > 0));
 
     /// <summary>Releases the lock.</summary>
     public void Dispose() => _lock.Dispose();

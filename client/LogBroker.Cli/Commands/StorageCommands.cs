@@ -69,6 +69,7 @@ internal static class StorageCommands
                 "Checks the header and checksum of every batch, contiguous offsets, the order of epochs, and the entries of both indexes.\n"
                 + "A note is not damage: the broker repairs it at its next start, such as a torn tail. If the broker is\n"
                 + "running, data that it appends during the check may show as a note.\n"
+                + "After a clean stop it also finds missing partitions, and segments that are missing at the start or the end of a log.\n"
                 + "After a crash it checks the journal too, and reads the segments with the records that only the journal holds.",
             Run = (context, ct) => Task.FromResult(RunVerify(context, filter, context.Arguments.GetRequiredValue(directory), ct)),
         };
@@ -79,6 +80,8 @@ internal static class StorageCommands
         StoredPartition[] partitions = filter.Find(context, path);
         using ReplayedDisk disk = StoredPartition.OpenDisk(path);
         var walk = new SegmentVerifier(context, disk);
+        var completeness = new CompletenessCheck(disk, StoredPartition.DataDirectoryOf(path));
+        int unknownBounds = partitions.Count(partition => !completeness.Covers(partition.Directory));
         var findings = new List<OutputRecord>();
         bool isDamaged = false;
         bool isDocument = context.Format == OutputFormat.Json;
@@ -99,7 +102,17 @@ internal static class StorageCommands
             }
         }
 
-        foreach (VerifyFinding finding in walk.Verify(partitions, ct).SelectMany(verified => verified.Segment.Findings))
+        foreach ((_, SegmentReport segment) in walk.Verify(partitions, ct))
+        {
+            completeness.Add(segment);
+            foreach (VerifyFinding finding in segment.Findings)
+            {
+                Report(finding);
+            }
+        }
+
+        bool IsSelected(string directory) => IsWithin(directory, path) && filter.Selects(context, StoredPartition.Of(directory));
+        foreach (VerifyFinding finding in completeness.Findings(IsSelected))
         {
             Report(finding);
         }
@@ -115,6 +128,7 @@ internal static class StorageCommands
             {
                 { "damaged", isDamaged },
                 { "partitions", partitions.Length },
+                { "partitionsWithUnknownBounds", unknownBounds },
                 { "segments", walk.Segments },
                 { "records", walk.Records },
                 { "bytes", walk.Bytes },
@@ -127,6 +141,13 @@ internal static class StorageCommands
         }
 
         context.Host.Stdout.Flush();
+        if (unknownBounds > 0)
+        {
+            context.Info(
+                $"not checked for {HumanSize.Counted(unknownBounds, "partition")}: whether the first or the last records are missing. "
+                + "No clean stop has recorded that; without such a record, a missing partition is not found either");
+        }
+
         string verdict = isDamaged ? "DAMAGED" : findings.Count > 0 ? $"no damage, {HumanSize.Counted(findings.Count, "note")}"
             : "no damage";
         context.Info(
@@ -134,6 +155,9 @@ internal static class StorageCommands
             + $"{HumanSize.Counted(walk.Records, "record")}, {HumanSize.Bytes(walk.Bytes)}: {verdict}");
         return isDamaged ? ExitCode.Corruption : ExitCode.Ok;
     }
+
+    private static bool IsWithin(string fullPath, string directory) => (fullPath + Path.DirectorySeparatorChar).StartsWith(
+        Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory)) + Path.DirectorySeparatorChar, StringComparison.Ordinal);
 
     private static OutputRecord ToRecord(StoredPartition partition, SegmentReport segment) => new()
     {

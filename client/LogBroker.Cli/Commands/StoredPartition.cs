@@ -15,20 +15,23 @@ internal sealed record StoredPartition(string Topic, int Partition, string Direc
     public static Argument<string> Argument(string description) => new("dir") { HelpName = "DIR", Description = description };
 
     /// <summary>Returns the disk from which to read a data directory, or anything in it down to a segment, as its broker would.</summary>
-    public static ReplayedDisk OpenDisk(string path)
+    public static ReplayedDisk OpenDisk(string path) => new(HostSystem.Disk, DataDirectoryOf(path));
+
+    /// <summary>Returns the data directory that is or contains a path, or null.</summary>
+    public static string? DataDirectoryOf(string path)
     {
         string? directory = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
         for (int levels = 0; levels <= 4 && directory is not null; levels++) // topics/NAME~ID/PARTITION/SEGMENT
         {
             if (File.Exists(Path.Combine(directory, MetaFile.FileName)))
             {
-                return new ReplayedDisk(HostSystem.Disk, directory);
+                return directory;
             }
 
             directory = Path.GetDirectoryName(directory);
         }
 
-        return new ReplayedDisk(HostSystem.Disk, dataDirectory: null);
+        return null;
     }
 
     /// <summary>Says that the records just shown may be incomplete, if the journal is damaged.</summary>
@@ -64,14 +67,17 @@ internal sealed class StorageFilter
     /// <summary>True when the command always includes internal topics.</summary>
     public bool DefaultsToInternal { get; init; }
 
+    /// <summary>True unless --topic or --partition excludes a partition.</summary>
+    public bool Selects(CommandContext context, StoredPartition partition) =>
+        (context.Arguments.GetValue(Topic) ?? partition.Topic) == partition.Topic
+        && ConsumePlan.ParsePartitions(context.Arguments.GetRequiredValue(Partitions))?.Contains(partition.Partition) != false;
+
     /// <summary>Returns the partition of one segment file.</summary>
     /// <exception cref="CliException">The options select another partition.</exception>
     public StoredPartition PartitionOfFile(CommandContext context, string file)
     {
         var partition = StoredPartition.Of(Path.GetDirectoryName(Path.GetFullPath(file))!);
-        bool isSelected = (context.Arguments.GetValue(Topic) ?? partition.Topic) == partition.Topic
-            && ConsumePlan.ParsePartitions(context.Arguments.GetRequiredValue(Partitions))?.Contains(partition.Partition) != false;
-        return isSelected ? partition : throw CliException.Usage(
+        return Selects(context, partition) ? partition : throw CliException.Usage(
             $"{file} is not in a partition that --topic and --partition select",
             "omit them to dump this file, or give the data directory");
     }
