@@ -157,6 +157,9 @@ public sealed partial class RaftCore
         Refetch();
     }
 
+    /// <summary>True once the leader has granted voting rights, also before they are stored (R24).</summary>
+    public bool IsReadmitted => HasVotingRights || _isStoringReadmission;
+
     /// <summary>A <see cref="RaftReady.StoreVotingRights"/> is durable: from now on this replica votes and counts (R24).</summary>
     public void VotingRightsStored()
     {

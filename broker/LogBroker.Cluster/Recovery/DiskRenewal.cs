@@ -66,6 +66,7 @@ internal sealed class DiskRenewal(
         OwnDisk disk = peers.Disks!.Own;
         RecoveryLog.StaleDirectory(self.Log, disk.StaleReporter.Value);
         await scans.EndAll(); // a repair stores its replica's directory id
+        logs.StoreState(StaleLogs.MarkAll(logs.State), "logs of a stale data directory");
         directory.ReplaceDirectoryId(logs.State);
         self.ReplicaDirectory = directory.Meta.DirectoryId;
         foreach (PartitionReplica replica in cluster.Hosted.Replicas.ToArray())

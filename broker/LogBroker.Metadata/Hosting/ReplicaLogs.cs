@@ -53,7 +53,9 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
                 break;
             case { IsAbandoned: true }:
                 _identities.RevokeVotes([partition]);
+                ForgetCommitted(partition.Id);
                 closed.Delete();
+                logs.StoreState(StaleLogs.Remove(new StateBatch(), partition.Id), "end of a discarded log");
                 break;
             case not null:
                 return new LogOpening(null, known, new RecoveryReport());

@@ -29,6 +29,10 @@ internal static partial class ReplicationLog
         + "memory: reopening the replica to follow the leader's log")]
     public static partial void GivenUp(ILogger log, string partition, string position);
 
+    [LoggerMessage(3048, LogLevel.Warning,
+        "Partition {Partition} comes from a stale data directory, and its leader has compacted past offset {End}: copying it again")]
+    public static partial void StaleLogDiscarded(ILogger log, string partition, long end);
+
     [LoggerMessage(3213, LogLevel.Warning,
         "Aborting the transaction of producer id {Producer} in partition {Partition}, from offset {First}: its marker may be among the "
         + "lost records. It may have been committed in other partitions")]

@@ -26,6 +26,8 @@ internal sealed class FollowerAppender(
 
     private static readonly EpochRow[] NoMarkers = [];
 
+    private readonly bool _wasStale = StaleLogs.Contains(replica.Env.Logs.State, replica.Id);
+
     /// <summary>
     /// Handles a fetch response. Returns false if the core rejected it for appending; the caller must then apply the core's decision
     /// (truncation or reset) before the next message.
@@ -44,6 +46,15 @@ internal sealed class FollowerAppender(
             replica.Core.EntriesAppended(result, NoMarkers, replica.Core.End, isRefused: false);
             lag.OnResponse(result.HighWatermark);
             consistency.OnEntries([]);
+            return true;
+        }
+
+        if (_wasStale && !replica.Core.IsReadmitted && ReplicaConsistency.HasCompactedBatch(entries.Span))
+        {
+            // C7: this log may have keys whose tombstones are gone. It is a prefix of the leader's, so no record is lost.
+            replica.Core.EntriesAppended(result, NoMarkers, replica.Core.End, isRefused: true);
+            ReplicationLog.StaleLogDiscarded(replica.Self.Log, replica.Name.ToString(), replica.Core.End.Value);
+            replica.Log.Abandon(isWhole: true);
             return true;
         }
 

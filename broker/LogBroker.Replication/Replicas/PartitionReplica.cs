@@ -518,7 +518,7 @@ internal sealed class PartitionReplica
                 _appender.ReopenAfterDataLoss(isWhole: Log.Bounds.HighWatermark <= Log.BoundariesAround(Log.Bounds.LogStart).After);
             }
 
-            if (ready.StoreVotingRights)
+            if (ready.StoreVotingRights && Log.Damage is not { IsAbandoned: true })
             {
                 _vote.StoreReadmission();
             }

@@ -53,7 +53,7 @@ internal sealed class ReplicaConsistency(ReplicaContext replica)
         replica.Hooks.Each(static hook => hook.OnCaughtUp());
     }
 
-    private static bool HasCompactedBatch(ReadOnlySpan<byte> entries)
+    public static bool HasCompactedBatch(ReadOnlySpan<byte> entries)
     {
         while (!entries.IsEmpty && RecordBatch.TryParse(entries, Limits.BatchBytesMax, out RecordBatch batch) == BatchFault.None)
         {

@@ -22,6 +22,7 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
         var batch = new StateBatch();
         _written = _written with { HasVotingRights = true };
         ReplicaIdentityStore.Put(batch, replica.Id, _written);
+        StaleLogs.Remove(batch, replica.Id);
         if (producers.LacksDeletedRecords(producers.Stored) && snapshotTransfer.TakeReceived(replica.Core.LogStart) is { } sent)
         {
             producers.Replace(sent, batch);

@@ -308,7 +308,7 @@ public sealed class PartitionLog : IDisposable
     }
 
     /// <summary>
-    /// Abandons the log, because the other replicas lost part of it and continue without that part. It refuses reads and writes as if it
+    /// Abandons the log, because the other replicas have lost or deleted part of it. It refuses reads and writes as if it
     /// were damaged. It is then reopened without its high watermark, or replaced by an empty one.
     /// </summary>
     public void Abandon(bool isWhole) => _log.Abandon(isWhole);

@@ -105,7 +105,7 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
     /// <summary>As <see cref="PartitionLog.Abandon"/>.</summary>
     public void Abandon(bool isWhole)
     {
-        var reason = new LogDamage(Directory, 0, "the other replicas lost what it holds")
+        var reason = new LogDamage(Directory, 0, "the other replicas no longer have all that it holds")
         {
             IsAbandoned = isWhole,
             IsTailAbandoned = !isWhole,

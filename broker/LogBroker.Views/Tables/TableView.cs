@@ -284,10 +284,9 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
         _isLoaded = true;
     }
 
+    /// <summary>A replica that was created again, or has discarded its log, has an id of its own. It resumes no earlier view.</summary>
     private DirectoryId CheckpointReplica =>
-        replica.Context.Identity is { ReassignmentId: not VoterLists.NoChange } identity
-            && identity.Directory != replica.Self.ReplicaDirectory
-            ? identity.Directory : default;
+        replica.Context.Identity.Directory != replica.Self.ReplicaDirectory ? replica.Context.Identity.Directory : default;
 
     /// <summary>
     /// Compaction drops a tombstone <c>delete.retention.ms</c> after first seeing it, so a view that was offline longer would keep the key.

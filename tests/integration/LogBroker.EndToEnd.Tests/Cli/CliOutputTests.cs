@@ -137,7 +137,7 @@ public sealed class CliOutputTests
         Assert.Empty(names.Except(known));
         if (isWhole)
         {
-            Assert.Empty(known.Except(names));
+            Assert.Empty(known.Except(names).Except(["setForCluster"])); // shown as the origin "cluster"
         }
 
         foreach ((string name, IReadOnlyList<OutputRecord> items) in record.Lists)

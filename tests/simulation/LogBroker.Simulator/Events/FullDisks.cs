@@ -42,6 +42,7 @@ internal sealed class FullDisks(Clients clients, QueueWorkload? queue, ArchiveWo
 
         await Until(() => Cluster.Checks.WhyNotConverged(), "Converges");
         SimNode[] full = [.. Cluster.VotersOf(Cluster.Checks.Find(_backlog)!.Id).Select(Cluster.Node)];
+        bool deletesByAge = full.All(DeletesByAge);
         long? usualHeadroom = Cluster.Settings.DiskHeadroomBytes;
         Restart(full, HeadroomBytes);
         foreach (SimNode node in full)
@@ -51,11 +52,15 @@ internal sealed class FullDisks(Clients clients, QueueWorkload? queue, ArchiveWo
         }
 
         archive?.SetDown(false);
-        await Release(backlog[0]);
+        await Release(backlog[0], deletesByAge);
         await Until(() => WhyNoFreeSpace(full), "FullDiskGetsRoom");
         await _client.Write(_backlog, NewBatch);
         Restart(full, usualHeadroom);
     }
+
+    /// <summary>Retention by time waits for an hour after a jump of the clock, and after a start without the stored one.</summary>
+    private static bool DeletesByAge(SimNode node) => node.Broker?.Cluster.MetadataIfBootstrapped?.Replica.Self is { } self
+        && self.WallClockMs - self.DeletionClockMs < TimeSpan.MillisecondsPerMinute;
 
     private static string? WhyNoFreeSpace(SimNode[] nodes) =>
         nodes.FirstOrDefault(node => node.Disk.Space("/").FreeBytes <= HeadroomBytes) is { } full
@@ -69,7 +74,7 @@ internal sealed class FullDisks(Clients clients, QueueWorkload? queue, ArchiveWo
         Array.ForEach(nodes, node => node.Kill(LossMode.KeepAll));
     }
 
-    private async Task Release(RecordId first)
+    private async Task Release(RecordId first, bool deletesByAge)
     {
         if (queue is not null)
         {
@@ -77,8 +82,9 @@ internal sealed class FullDisks(Clients clients, QueueWorkload? queue, ArchiveWo
             return;
         }
 
-        // Retention by time does not follow a clock that has jumped.
-        string key = clients.Swarm.ClockJumpsPerSecond == 0 && clients.Random.Chance(0.5) ? "retention.ms" : "retention.bytes";
+        string key = clients.Swarm.ClockJumpsPerSecond == 0 && clients.Random.Chance(0.5) && deletesByAge
+            ? "retention.ms"
+            : "retention.bytes";
         var command = new AlterTopicCommand(_backlog.Topic, new Dictionary<string, string> { [key] = "1" }, [], false);
         await _client.Request($"the retention of {_backlog}", broker => broker.AlterTopic(command, CancellationToken.None));
     }

@@ -264,6 +264,9 @@ internal sealed class SimNode
     /// <summary>Takes a snapshot of its disks, whether it is running or not.</summary>
     public SimDiskCopy Copy() => new(Disk.Copy(), Store.Copy(), Tables.Copy());
 
+    /// <summary>True once it has had its disks replaced by an earlier snapshot.</summary>
+    public bool WasRestored { get; private set; }
+
     /// <summary>Replaces its disks with an earlier snapshot. The node must be down.</summary>
     /// <param name="copy">The snapshot.</param>
     /// <param name="isSnapshot">True for a file system rollback, which leaves no sign that files were copied.</param>
@@ -272,6 +275,7 @@ internal sealed class SimNode
         Invariant.Require(State == SimNodeState.Down);
         _cluster.Trace.Note("restore", Id.Value, isSnapshot ? 1 : 0);
         Wipes++;
+        WasRestored = true;
         Disk.Restore(copy.Disk, keepsBirths: isSnapshot);
         Store.Restore(copy.Store);
         Tables.Restore(copy.Tables);

@@ -50,7 +50,8 @@ internal sealed partial class SimReplica
 
     /// <summary>
     /// A log may be abandoned only if others lost its records, or if it cannot know what its compaction relied on: after a lost state
-    /// store, or a repair with compacted copies (R65). A replica that keeps nothing cannot vote until readmitted.
+    /// store, or a repair with compacted copies (R65). So may a compacted log from a stale directory, until it has its vote (C7). A replica
+    /// that keeps nothing cannot vote until readmitted.
     /// </summary>
     private void OnLogAbandoned(LogDamage? damage)
     {
@@ -61,7 +62,8 @@ internal sealed partial class SimReplica
 
         bool countsForNothing = IsExempt && !Live!.Core.HasVotingRights && !partition.IsDurable;
         bool mayHaveCompactedCopies = node.WasDamaged && partition is { IsDurable: false, Compaction: not null };
-        if (!partition.MayHaveLost && !partition.HasLostInMemory && !countsForNothing && !mayHaveCompactedCopies)
+        bool mayLackTombstones = node.WasRestored && IsExempt && !Live!.Core.HasVotingRights && partition.Compaction is not null;
+        if (!partition.MayHaveLost && !partition.HasLostInMemory && !countsForNothing && !mayHaveCompactedCopies && !mayLackTombstones)
         {
             throw new SimViolation(
                 "CommittedIsKept", $"{partition.Name}: node {node.Id} gives up {Position}, and no power cut took anything");

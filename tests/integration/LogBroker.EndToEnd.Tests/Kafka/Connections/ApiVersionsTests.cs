@@ -21,7 +21,7 @@ public sealed class ApiVersionsTests
         Assert.Equal(0, response.ErrorCode);
         Assert.Equal([(12, 0, 4), (18, 0, 4)], response.ApiKeys.Select(api => ((int)api.ApiKey, (int)api.MinVersion, (int)api.MaxVersion)));
         Assert.Equal(version < 3 ? -1 : 1, response.FinalizedFeaturesEpoch);
-        string[] features = version < 3 ? [] : ["group.version=1", "metadata.version=30", "transaction.version=2"];
+        string[] features = version < 3 ? [] : ["group.version=1", "metadata.version=30", "transaction.version=2", "share.version=1"];
         Assert.Equal(features, response.FinalizedFeatures.Select(f => $"{f.Name}={f.MaxVersionLevel}"));
     }
 

@@ -1,0 +1,33 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Remembers the logs that come from a stale data directory, until they have caught up or are discarded. The other replicas may have
+/// removed tombstones that such a log never had (C7 in docs/internals/replication.md).
+/// <code>S  u8 version = 1</code>
+/// </summary>
+internal static class StaleLogs
+{
+    /// <summary>Marks every log, because the node's metadata is stale too: any topic may have been compacted meanwhile.</summary>
+    public static StateBatch MarkAll(IStateStore state)
+    {
+        var batch = new StateBatch();
+        foreach ((byte[] key, _) in state.Scan(StateKey.OfPartitions()))
+        {
+            if (StateKey.KindOf(key) == StateKind.HardState)
+            {
+                batch.Put(KeyOf(StateKey.PartitionOf(key)), [1]);
+            }
+        }
+
+        return batch;
+    }
+
+    public static bool Contains(IStateStore state, PartitionId partition) => state.Get(KeyOf(partition)) is not null;
+
+    public static StateBatch Remove(StateBatch batch, PartitionId partition) => batch.Delete(KeyOf(partition));
+
+    private static byte[] KeyOf(PartitionId partition) => StateKey.Of(partition, StateKind.StaleLog);
+}

@@ -1,0 +1,105 @@
+using System.Text;
+using LogBroker.TestKit;
+using static LogBroker.Simulator.Tests.ArchiveScript;
+
+namespace LogBroker.Simulator.Tests;
+
+/// <summary>
+/// Node 3 returns from a copy that has a key whose tombstone has expired since. It used to keep the key, and served it as the leader (C7 in
+/// docs/internals/replication.md).
+/// </summary>
+[Guarantee("Retention and compaction remove only what is due")]
+public sealed class StaleCompactedLogTests
+{
+    private const int Discarded = 3048;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void C7_ADeletedKeyStaysDeleted(bool isSnapshot)
+    {
+        using ArchiveScript s = WithDeletedKey(out SimDiskCopy monday);
+        var nodes = new AccidentScript(s.Script);
+        nodes.Restart([3], node => node.Restore(monday, isSnapshot));
+        AssertStaysDeleted(s);
+    }
+
+    [Fact]
+    public void C7_TheFilesStayWithoutALeaderAndACrashDoesNotForgetThatTheyAreStale()
+    {
+        using ArchiveScript s = WithDeletedKey(out SimDiskCopy monday);
+        var nodes = new AccidentScript(s.Script);
+        nodes.Node(1).Kill(LossMode.KeepAll);
+        nodes.Node(3).Kill(LossMode.KeepAll);
+        s.Script.Run(5_000);
+        nodes.Node(3).Restore(monday);
+        nodes.Node(3).Start();
+        s.Until(() => nodes.Replica(3, T) is { HasVotingRights: false });
+        s.Script.Run(10_000);
+        Assert.True(HasKey(nodes, 3));
+
+        nodes.Node(3).Kill(LossMode.LoseUnsynced);
+        nodes.Node(3).Start();
+        nodes.Node(1).Start();
+        AssertStaysDeleted(s);
+    }
+
+    [Fact]
+    public void C7_ALogThatHasMissedNoCompactionKeepsItsFiles()
+    {
+        using var s = new ArchiveScript(isChecked: false);
+        var nodes = new AccidentScript(s.Script);
+        s.Script.Create(T.Topic, 1, Pairs("cleanup.policy=compact"));
+        s.Write(T, 2, i => $"monday {i}");
+        nodes.UntilInSync(1, 2, 3);
+        SimDiskCopy monday = nodes.Node(3).Copy();
+        s.Write(T, 2, i => $"tuesday {i}");
+        s.Script.Run(5_000);
+        nodes.Restart([3], node => node.Restore(monday));
+        s.Until(() => nodes.Node(3).Warnings.Contains(3033));
+        nodes.UntilInSync(1, 2, 3);
+        Assert.DoesNotContain(Discarded, nodes.Node(3).Warnings);
+        Assert.False(StaleLogs.Contains(nodes.Node(3).Store, nodes.Replica(3, T)!.Id));
+    }
+
+    private static ArchiveScript WithDeletedKey(out SimDiskCopy monday)
+    {
+        var s = new ArchiveScript(isChecked: false);
+        var nodes = new AccidentScript(s.Script);
+        s.Script.Create(T.Topic, 1, Pairs(Compacted));
+        s.Write(T, 1, _ => "alice");
+        nodes.UntilInSync(1, 2, 3);
+        s.Until(() => Get(s, "alice") is { IsFound: true });
+        s.Script.Run(2_000);
+        monday = nodes.Node(3).Copy();
+
+        Assert.Null(s.TryWrite(T, "alice", null).Error);
+        s.Until(() =>
+        {
+            s.Write(T, 1, _ => "bob");
+            s.Script.Run(1_000);
+            return !HasKey(nodes, 1) && !HasKey(nodes, 2) && !HasKey(nodes, 3);
+        });
+        return s;
+    }
+
+    private static void AssertStaysDeleted(ArchiveScript s)
+    {
+        var nodes = new AccidentScript(s.Script);
+        s.Until(() => nodes.IsInSync(T, 1, 2, 3));
+        Assert.False(HasKey(nodes, 3));
+        Assert.Contains(Discarded, nodes.Node(3).Warnings);
+        s.Until(() => Get(s, "bob") is { IsFound: true });
+        Assert.False(Get(s, "alice")!.Value.IsFound);
+    }
+
+    private static bool HasKey(AccidentScript nodes, int node) =>
+        nodes.Segments(node).Any(path => nodes.Node(node).Disk.PeekFile(path)!.ToArray().AsSpan().IndexOf("alice"u8) >= 0);
+
+    /// <summary>Reads the table of node 3; null while that cannot serve.</summary>
+    private static TableRecord? Get(ArchiveScript s, string key)
+    {
+        var get = new TableGet(T, [Encoding.UTF8.GetBytes(key)]) { AllowsFollower = true };
+        return s.Script.RequestOnce(3, b => b.GetTable(get, default)) is { IsOk: true } result ? result.Value.Entries[0] : null;
+    }
+}
