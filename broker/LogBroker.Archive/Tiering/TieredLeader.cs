@@ -50,7 +50,8 @@ internal sealed class TieredLeader : LeaderWork
 
     /// <summary>The store to name in the metadata, once it has all that another replica may lack (A6); null before and after.</summary>
     public Guid? StoreToRecord => !IsRecorded && _listing is { Fits: true, Chain: var chain } listing && chain.End > Offset.Zero
-        && chain.FirstMissing(chain.Start) >= _archivedAt && Replica.LogStart.PendingDeletionCount == 0 && chain.Start >= LocalStart
+        && chain.FirstMissing(chain.Start) >= _archivedAt && Replica.LogStart.PendingDeletionCount == 0
+        && chain.Start >= Replica.Log.DeletedBefore
             ? listing.StoreId
             : null;
 
@@ -65,13 +66,13 @@ internal sealed class TieredLeader : LeaderWork
 
     private long UsualObjectBytes => Math.Min(Node.Settings.ObjectBytesMax, Config.SegmentBytesMax);
 
-    /// <summary>Until the partition is recorded as archived, what the local log has lost is deleted.</summary>
+    /// <summary>Until the partition is recorded as archived, what was deleted from the local log is deleted here too.</summary>
     private Offset WantedStart
     {
         get
         {
-            Offset localStart = LocalStart; // before the record is looked for, which precedes every deletion of archived records
-            return Offset.Max(new Offset(Volatile.Read(ref _retentionStart)), IsRecorded ? Offset.Zero : localStart);
+            Offset deleted = Replica.Log.DeletedBefore; // before IsRecorded, which precedes every local deletion of archived records
+            return Offset.Max(new Offset(Volatile.Read(ref _retentionStart)), IsRecorded ? Offset.Zero : deleted);
         }
     }
 
@@ -148,11 +149,11 @@ internal sealed class TieredLeader : LeaderWork
             status.ArchivedBytes = chain.Bytes;
             status.Objects = chain.Count;
             status.UnarchivedBytes = _uploader.Bytes;
-            if (IsRecorded && status.Problem.Length == 0)
+            if (status.Problem.Length == 0)
             {
-                status.Problem = chain.Holes(LocalStart)
-                    .Select(hole => ArchiveDamageException.Hole(hole.From, hole.Until).Message)
-                    .FirstOrDefault("");
+                status.Problem = IsRecorded
+                    ? chain.Holes(LocalStart).Select(hole => ArchiveDamageException.Hole(hole.From, hole.Until).Message).FirstOrDefault("")
+                    : DescribeMissingSegments(chain);
             }
         }
 
@@ -232,6 +233,18 @@ internal sealed class TieredLeader : LeaderWork
     }
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Empty unless segments went missing before they were uploaded, which keeps the partition from being recorded (A6).</summary>
+    private string DescribeMissingSegments(ObjectChain chain)
+    {
+        Offset missing = chain.FirstMissing(Offset.Max(chain.Start, Replica.Log.DeletedBefore));
+        Offset localStart = Replica.Log.MissingBefore;
+        return missing < localStart
+            ? $"offsets {missing} to {localStart - 1} are missing in the log and were never uploaded, so local retention waits. Put their "
+                + $"segments back, or give up all earlier records with `logbroker topic trim {Replica.Name.Topic} -p {Replica.Index} "
+                + $"--before {localStart}`"
+            : "";
+    }
 
     private void SignalListing() => Interlocked.Exchange(ref _nextListing, NewSignal()).SetResult();
 

@@ -34,6 +34,7 @@ public sealed class PartitionLog : IDisposable
         _compacted = new CompactedPart(_log);
         RecoveredTransactions = recovered.HasTransactions;
         MissingBefore = recovered.MissingBefore;
+        DeletedBefore = recovered.DeletedBefore;
         _appendTimes = AppendTimes.Load(env.State, id, recovered.Map, recovered.Bounds.End);
         Flush = new LogFlush(_log);
         Checkpoint = new LogCheckpoint(_log, _appendTimes);
@@ -123,6 +124,16 @@ public sealed class PartitionLog : IDisposable
 
     /// <summary>The last start that the log took because earlier segments were missing, which is no deletion (R57); otherwise 0.</summary>
     public Offset MissingBefore { get; }
+
+    /// <summary>The log start, unless that is <see cref="MissingBefore"/>; then the start that the last deletion stored.</summary>
+    public Offset DeletedBefore
+    {
+        get
+        {
+            Offset start = Bounds.LogStart;
+            return start == MissingBefore ? field : start;
+        }
+    }
 
     internal LogEnvironment Env => _log.Env;
 

@@ -70,6 +70,9 @@ internal sealed record RecoveredLog(SegmentMap Map, LogEpochs Epochs, LogBounds 
     /// <summary>See <see cref="PartitionLog.MissingBefore"/>.</summary>
     public Offset MissingBefore { get; init; }
 
+    /// <summary>See <see cref="PartitionLog.DeletedBefore"/>.</summary>
+    public Offset DeletedBefore { get; init; }
+
     /// <summary>See <see cref="PartitionLog.RecoveredTransactions"/>.</summary>
     public bool HasTransactions { get; init; }
 }

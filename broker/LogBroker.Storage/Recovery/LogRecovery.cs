@@ -284,6 +284,7 @@ internal sealed class LogRecovery
         {
             StartToBackUp = _start.ToBackUp,
             MissingBefore = _start.MissingBefore,
+            DeletedBefore = _start.DeletedBefore,
             HasTransactions = _scan.HasTransactions,
         };
     }

@@ -18,10 +18,15 @@ internal sealed class RecoveredStart(RecoveringLog log, bool requiresStart)
     /// <summary>The last start that the log took because earlier segments were missing; 0 if there is none.</summary>
     public Offset MissingBefore { get; private set; }
 
+    /// <summary>The start that a deletion has stored, which is earlier than the log's if segments are missing.</summary>
+    public Offset DeletedBefore { get; private set; }
+
     public void Find(List<Offset> baseOffsets)
     {
         log.StartMarker = LoadStored();
         MissingBefore = StoredLogStart.LoadMissingBefore(log.Env.State, log.Id);
+        bool passesMissing = MissingBefore > Offset.Zero && log.Start.Offset == MissingBefore;
+        DeletedBefore = passesMissing ? StoredLogStart.LoadDeletedBefore(log.Env.State, log.Id) : log.Start.Offset;
         if (baseOffsets is [var first, ..] && first > log.Start.Offset)
         {
             ContinueAt(first);
