@@ -202,23 +202,37 @@ internal sealed class BackupLeader : LeaderWork
 
         // It is noted, because the log may grow past the backup, and compaction removes the batch that differs.
         string prefix = Node.Store.Keys.Backup(Replica.Id, backup.Id);
-        if (Node.Store.Notes.MismatchOf(prefix) is { } noted)
+        var note = new OtherHistoryNote(Node.Store, prefix, backup);
+        string? mismatch = Node.Store.Notes.MismatchOf(prefix) ?? await Compare(backup, note);
+        if (mismatch is not null)
         {
-            return noted;
+            await note.Write(mismatch);
         }
 
+        return mismatch;
+    }
+
+    private async Task<string?> Compare(Backup backup, OtherHistoryNote note)
+    {
         string? mismatch = await Node.Work(() => History.FindMismatch(backup.Chain));
-        if (mismatch is not null && await WasLoadedByRecovery(backup))
+        if ((mismatch is not null || note.IsInStore) && await WasLoadedByRecovery(backup))
         {
             mismatch = await Node.Work(() => History.FindMismatch(backup.Chain));
         }
 
-        if (mismatch is not null)
+        if (mismatch is not null || !note.IsInStore)
         {
-            Node.Store.Notes.NoteMismatch(prefix, mismatch);
+            return mismatch;
         }
 
-        return mismatch;
+        // The cluster may have returned to the history that made the backup.
+        if (backup.Chain.LastOwn is { } last && await Node.Work(() => History.IsOwn(last)) == true)
+        {
+            await note.Delete();
+            return null;
+        }
+
+        return "an earlier leader found that they differ from the log, and compaction may have removed the difference since";
     }
 
     /// <summary>A recovered partition may have a leader before that has the metadata record of the recovery, so it catches up.</summary>

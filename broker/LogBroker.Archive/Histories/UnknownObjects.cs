@@ -22,11 +22,11 @@ internal static class UnknownObjects
         };
     }
 
-    /// <summary>True if a key ends with the name of a start marker, or of an object with records.</summary>
+    /// <summary>True if a key ends with the name of a start marker, of an object with records, or of a note on a backup.</summary>
     public static bool HasValidName(string key)
     {
         ReadOnlySpan<char> name = key.AsSpan(key.LastIndexOf('/') + 1);
-        return ObjectName.Parse(name) is not null || ArchiveKeys.StartOf(name) is not null;
+        return ObjectName.Parse(name) is not null || ArchiveKeys.StartOf(name) is not null || name is ArchiveKeys.OtherHistoryName;
     }
 
     public static async Task<StoredObject[]> Find(ArchiveNode node)

@@ -9,6 +9,9 @@ internal readonly record struct ArchiveKeys(ClusterId Cluster)
     /// <summary>Holds a folder for each cluster, with the object that identifies its store (A8).</summary>
     public const string Clusters = "clusters/";
 
+    /// <summary>The name of the object that says why a backup is of another history (A7).</summary>
+    public const string OtherHistoryName = "other-history";
+
     private const string StartName = "start-";
 
     public string StoreIds => $"{Clusters}{Cluster}/";

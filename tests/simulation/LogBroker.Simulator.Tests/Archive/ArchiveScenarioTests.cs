@@ -174,7 +174,7 @@ public sealed class ArchiveScenarioTests
     }
 
     [Fact]
-    public void A7_ANodeOnAStaleDirectoryChangesNothingInTheStore()
+    public void A7_ANodeOnAStaleDirectoryAddsOnlyItsNoteToTheStore()
     {
         using ArchiveScript friday = new ArchiveScript(nodes: 1).WithArchivedRecords(10);
         SimDiskCopy monday = friday.Script.Node(1).Copy();
@@ -191,7 +191,7 @@ public sealed class ArchiveScenarioTests
         s.Until(() => s.Status(T).Problem.Contains("they reach offset 30, but the log ends at 10", StringComparison.Ordinal));
         s.Write(T, 40);
         s.Until(() => s.Status(T).Problem.Contains("is not the log's at offset 29", StringComparison.Ordinal));
-        Assert.Equal(keys, s.Store.Objects.Keys);
+        Assert.Equal(keys, s.Store.Objects.Keys.Where(key => !key.EndsWith(ArchiveKeys.OtherHistoryName, StringComparison.Ordinal)));
         Assert.Equal(Range(0, 50), s.Offsets(T));
     }
 

@@ -132,8 +132,57 @@ public sealed class BackupTests
         WriteUntil(s, () => s.Offsets(Table, 2) is [> 4, ..]);
         s.CrashLeader(Table);
         s.Until(IsRefused);
-        Assert.Equal(keys, s.Store.Objects.Keys);
+        Assert.Equal(keys, s.Store.Objects.Keys.Where(key => !IsNote(key)));
     }
+
+    /// <summary>Only the node that had found the difference remembered it, so another leader continued the backup.</summary>
+    [Fact]
+    public void A7_ALeaderThatCannotSeeTheDifferenceObeysTheNoteInTheStore()
+    {
+        using var friday = new ArchiveScript(nodes: 3, isChecked: false);
+        friday.Script.Create(Table.Topic, 1, Pairs(Compacted));
+        friday.Write(Table, 2, i => $"monday {i}");
+        friday.UntilUploaded();
+        Dictionary<SimNode, SimDiskCopy> monday = friday.Cluster.InService.ToDictionary(node => node, node => node.Copy());
+        var nodes = new AccidentScript(friday.Script);
+        nodes.Restart([1, 2, 3], _ => { }); // both histories continue in the same leader epoch
+        friday.Write(Table, 3, i => $"friday {i}");
+        friday.UntilUploaded();
+        string table = friday.FolderOf(Table.Topic);
+        string[] Keys() => [.. friday.Store.Objects.Keys.Where(key => key.Contains(table, StringComparison.Ordinal) && !IsNote(key))];
+        string[] before = Keys();
+
+        nodes.Restart([1, 2, 3], node => node.Restore(monday[node]));
+        friday.Until(() => friday.Status(Table).HasOtherHistory);
+        Assert.Contains(friday.Store.Objects.Keys, key => key.Contains(table, StringComparison.Ordinal) && IsNote(key));
+        WriteUntil(friday, () => friday.Offsets(Table, 2) is [> 4, ..]);
+        friday.Script.Run(5_000); // the followers compact too
+        friday.CrashLeader(Table);
+        friday.Until(() => friday.Status(Table).HasOtherHistory);
+        Assert.Contains("an earlier leader found", friday.Status(Table).Problem);
+        Assert.Equal(before, Keys());
+
+        friday.ResolveHistories();
+        friday.UntilUploaded();
+        string own = $"{friday.Cluster.Newest!.ClusterId}/";
+        Assert.DoesNotContain(friday.Store.Objects.Keys, key => key.StartsWith(own, StringComparison.Ordinal) && IsNote(key));
+    }
+
+    [Fact]
+    public void A7_ALeaderWhoseLogHasTheLastBatchOfABackupDeletesItsNote()
+    {
+        using var s = new ArchiveScript(nodes: 1);
+        s.Script.Create(Table.Topic, 1, Pairs("cleanup.policy=compact"));
+        s.Write(Table, 2, i => $"key {i}");
+        s.UntilUploaded();
+        string stored = s.Store.Objects.Keys.Last(key => key.Contains(s.FolderOf(Table.Topic), StringComparison.Ordinal));
+        s.Store.Objects[stored[..(stored.LastIndexOf('/') + 1)] + ArchiveKeys.OtherHistoryName] = [];
+        s.CrashLeader(Table);
+        s.Until(() => s.Status(Table) is { IsListed: true, Problem: "" });
+        Assert.DoesNotContain(s.Store.Objects.Keys, IsNote);
+    }
+
+    private static bool IsNote(string key) => key.EndsWith(ArchiveKeys.OtherHistoryName, StringComparison.Ordinal);
 
     /// <summary>The topic "t" and its backup have 30 records of one key, which compaction may not remove yet.</summary>
     private static ArchiveScript WithUncompactedBackup()

@@ -89,7 +89,8 @@ internal sealed class ArchiveChecks
 
     private void CheckSent(string key, byte[] content)
     {
-        if (PartitionOf(key) is not { } partition || IsDeleted(partition))
+        if (PartitionOf(key) is not { } partition || IsDeleted(partition)
+            || key.EndsWith(ArchiveKeys.OtherHistoryName, StringComparison.Ordinal))
         {
             return;
         }
