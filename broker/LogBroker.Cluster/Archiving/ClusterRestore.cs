@@ -29,6 +29,11 @@ internal sealed class ClusterRestore(
             return isController.Error ?? new BrokerError(ErrorCode.InvalidArgument, $"gap {Gap} is outside 0 to {Limits.ImportOffsetsMax}");
         }
 
+        if (request.GroupsStored)
+        {
+            return await controller.RunReconciled(cancellation, RecordGroupsStored);
+        }
+
         Result<SourceCluster> found = await new SourceChoice(node, reader).Find(request.Url, cancellation);
         if (!found.IsOk)
         {
@@ -51,6 +56,11 @@ internal sealed class ClusterRestore(
         }
 
         NoteLosses(source);
+        if (node.Catalog.Restore?.AreGroupsStored == true)
+        {
+            offsets = [];
+        }
+
         return new RestoreClusterResponse
         {
             Source = Describe(source),
@@ -97,6 +107,25 @@ internal sealed class ClusterRestore(
             }),
         },
     };
+
+    /// <summary>From now on, a repeated restore must not bring back the groups and offsets that were deleted here (A19).</summary>
+    private async Task<Result<RestoreClusterResponse>> RecordGroupsStored()
+    {
+        if (node.Cluster.Metadata.State.Archive.Restore is not { IsFinished: true } finished)
+        {
+            return new BrokerError(ErrorCode.InvalidArgument, "groups_stored is set, but no restore has finished; call without it first");
+        }
+
+        if (finished.AreGroupsStored || request.ValidateOnly)
+        {
+            return new RestoreClusterResponse();
+        }
+
+        var change = new ArchiveChange { Restore = new(finished) { AreGroupsStored = true } };
+        return await controller.CommitAndHost(new MetadataRecord.ArchiveChanged(change)) is { } error
+            ? error
+            : new RestoreClusterResponse();
+    }
 
     /// <summary>A source that has changed since the restore may be running, and has records that this cluster lacks.</summary>
     private async Task<BrokerError?> CheckTakeOver(SourceCluster source) =>

@@ -105,7 +105,7 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
     public Task<Result<RestoreClusterResponse>> RestoreCluster(RestoreClusterRequest request)
     {
         string what = $"requested a restore from {ShownValue.Of(request.Url)}{(request.TakeOver ? ", taking over its objects" : "")}";
-        Audit(error: null, request.ValidateOnly, what);
+        Audit(error: null, request.ValidateOnly, request.GroupsStored ? "completed the restore of the groups" : what);
         return broker.Archive.Restore(request, cancellation);
     }
 

@@ -109,7 +109,8 @@ public sealed class ArchiveAdmin
 
     /// <summary>
     /// Fills an empty cluster from another cluster's archive, waits until every partition serves its records, and stores the groups'
-    /// offsets. Safe to repeat, also after a failure or a cancellation: a partition for which a group has an offset is left alone.
+    /// offsets. Safe to repeat, also after a failure or a cancellation: a partition for which a group has an offset is left alone. Once all
+    /// offsets are stored, a repeat restores and reports no groups.
     /// </summary>
     /// <param name="url">The nodes' <c>Archive:Url</c>. If it holds several clusters, append "/" and the id of one.</param>
     /// <param name="options">Null for the defaults.</param>
@@ -127,6 +128,12 @@ public sealed class ArchiveAdmin
         RestoreClusterResponse report = await RestoreAtControllerAsync(request, cancellationToken).ConfigureAwait(false);
         var completion = new RestoreCompletion(_calls, _metadata, this, report);
         GroupRestore[] groups = await completion.RunAsync(options, cancellationToken).ConfigureAwait(false);
+        if (!options.ValidateOnly && groups.Length > 0 && Array.TrueForAll(groups, static group => group.Problem.Length == 0))
+        {
+            await RestoreAtControllerAsync(new RestoreClusterRequest { Url = url, GroupsStored = true }, cancellationToken)
+                .ConfigureAwait(false);
+        }
+
         RestoreSource source = report.Source;
         return new RestoreReport(
             source.ClusterId,

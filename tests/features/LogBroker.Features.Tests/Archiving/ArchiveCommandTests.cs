@@ -59,7 +59,7 @@ public sealed class ArchiveCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_restore_stores_offsets_with_their_metadata_and_a_second_restore_keeps_newer_offsets()
+    public async Task A_restore_stores_offsets_with_their_metadata_and_a_second_restore_keeps_newer_offsets_and_deletions()
     {
         await using (LogBrokerTestServer source = await StartAsync(nodes: 1, _store.FullName))
         {
@@ -89,7 +89,8 @@ public sealed class ArchiveCommandTests : IDisposable
         await (await client.Groups.PlanResetAsync("billing", Position.At(9))).ApplyAsync();
         await client.Groups.DeleteAsync("audit");
         RestoreReport again = await client.Archive.RestoreAsync(_store.FullName, new RestoreOptions { TakeOver = true });
-        Assert.Equal([new("audit", 1, 1, ""), new("billing", 1, 0, "")], again.Groups);
+        Assert.Empty(again.Groups);
+        Assert.Equal(["billing"], (await client.Groups.ListAsync()).Select(group => group.Group));
         Assert.True(again.IsTakenOver);
         Assert.Equal(9, (await client.Groups.GetCommittedAsync("billing"))[0].Offset);
 

@@ -164,6 +164,21 @@ public sealed class RestoreTests
     }
 
     [Fact]
+    public void A19_ARepeatListsTheGroupsUntilTheClientHasStoredThem()
+    {
+        using ArchiveScript lost = Filled(nodes: 1);
+        using var s = new ArchiveScript(nodes: 3, lost.Store.Objects, seed: 2);
+        Assert.Contains("no restore has finished", s.Restore(new() { GroupsStored = true }).Error!.Message);
+        Assert.Equal(2, s.Restore(new()).Value.Groups.Count);
+        Assert.Equal(2, s.Restore(new()).Value.Groups.Count);
+
+        Assert.True(s.Restore(new() { GroupsStored = true }).IsOk);
+        s.CrashLeader(ClusterLog);
+        Assert.Empty(s.Restore(new() { TakeOver = true }).Value.Groups);
+        Assert.Empty(s.Restore(new()).Value.Groups);
+    }
+
+    [Fact]
     public void A19_AMissingObjectOfABackupIsReported()
     {
         using var lost = new ArchiveScript(nodes: 1);
