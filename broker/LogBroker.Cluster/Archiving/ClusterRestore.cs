@@ -12,14 +12,13 @@ internal sealed class ClusterRestore(
     ArchiveNode node, ChainReader reader, Controller controller, TopicCommands topics, QueueSupport queues, RestoreClusterRequest request,
     CancellationToken cancellation)
 {
-    private const long GapDefault = 1_000_000_000;
     private const int NamesShown = 10;
     private const int ParallelTopics = 32;
 
     private readonly List<string> _losses = [];
     private readonly Dictionary<string, (TopicInfo Topic, TopicRestored Restored)> _restored = [];
 
-    private long Gap => request.HasGap ? request.Gap : GapDefault;
+    private long? Gap => request.HasGap ? request.Gap : null;
 
     public async Task<Result<RestoreClusterResponse>> Run()
     {

@@ -9,13 +9,19 @@ namespace LogBroker.Cluster;
 /// </summary>
 /// <param name="store">The store.</param>
 /// <param name="source">The cluster to restore.</param>
-/// <param name="gap">The offsets to skip.</param>
+/// <param name="gap">The offsets to skip; null for the default of each topic.</param>
 /// <param name="committed">The highest offset that a group has committed, by partition.</param>
 /// <param name="losses">Gets a sentence for each kind of records that do not come back.</param>
 internal sealed class TopicPlanner(
-    ClusterStore store, SourceCluster source, long gap, Dictionary<TopicPartition, long> committed, List<string> losses)
+    ClusterStore store, SourceCluster source, long? gap, Dictionary<TopicPartition, long> committed, List<string> losses)
 {
     private const int HolesShown = 3;
+
+    /// <summary>A compacted log holds its gap, and needs a segment for each 2^31 offsets.</summary>
+    private const long GapAfterObjects = 1_000_000_000;
+
+    /// <summary>The gap must exceed the topic's whole length, and a busy topic passes a billion in days.</summary>
+    private const long GapWithoutObjects = 1_000_000_000_000;
 
     public async Task<TopicRestored> Plan(TopicInfo topic)
     {
@@ -62,7 +68,8 @@ internal sealed class TopicPlanner(
         // A mirror must go on at its source's offsets.
         TopicRestored.Types.Partition? earlier = topic.Archive.RestoredPartition(index);
         long used = Math.Max(chain.End.Value, Math.Max(committed.GetValueOrDefault(name), earlier?.Next ?? 0));
-        long NextAfter(long end) => gap == 0 || topic.Config.IsMirror ? end : used + gap;
+        long skipped = gap ?? (topic.Config.IsArchived || topic.Config.IsCompacted ? GapAfterObjects : GapWithoutObjects);
+        long NextAfter(long end) => skipped == 0 || topic.Config.IsMirror ? end : used + skipped;
         if (topic.Config.IsCompacted && backup is null && earlier is { Backup: > 0 })
         {
             // The source was lost before its first backup, so the one that it was restored from is the newest.

@@ -16,7 +16,7 @@ internal static class RestoreCommand
         Option<bool> takeOver =
             Options.Switch("--take-over", null, "Let this cluster delete the source's objects. Only if the source is gone for good.");
         Option<long?> gap = Options.Number(
-            "--gap", null, "N", "Offsets to skip after each partition's last restored record; default: a billion.", 0);
+            "--gap", null, "N", "Offsets to skip in each partition; default: a billion, or a trillion in a topic without objects.", 0);
         Option<bool> dryRun = Options.Switch("--dry-run", null, "Show what would be restored, but change nothing.");
         return new CliCommand("restore", "Fill an empty cluster from the archive of another.")
         {
@@ -58,7 +58,9 @@ internal static class RestoreCommand
             + $"{HumanSize.Counted(report.Groups.Count, "group")} of cluster {report.SourceClusterId}");
         if (options.Gap is null && report.Topics.Count > 0)
         {
-            context.Info("new records skip a billion offsets (--gap); Kafka's tools count them as lag until readers have passed them");
+            context.Info(
+                "new records skip a billion offsets, or a trillion in topics that were neither archived nor compacted (--gap); Kafka's "
+                + "tools count them as lag until readers have passed them");
         }
 
         int failed = report.Groups.Count(group => group.Problem.Length > 0);

@@ -7,7 +7,10 @@ public sealed record RestoreOptions
     /// <summary>Lets retention and deletions remove the source's objects. False, the default, only reads them.</summary>
     public bool TakeOver { get; init; }
 
-    /// <summary>The offsets to skip after each partition's last restored record. Null, the default, is a billion.</summary>
+    /// <summary>
+    /// The offsets to skip after each partition's last restored record. Null, the default, is a billion, or a trillion in a topic that was
+    /// neither archived nor compacted.
+    /// </summary>
     public long? Gap { get; init; }
 
     /// <summary>Reports what would be restored, and changes nothing.</summary>

@@ -10,6 +10,7 @@ namespace LogBroker.Simulator.Tests;
 public sealed class RestoreTests
 {
     private const long Gap = 1_000_000_000;
+    private const long GapWithoutObjects = 1_000_000_000_000;
 
     private static readonly TopicPartition Table = new("table", 0);
     private static readonly TopicPartition Plain = new("plain", 0);
@@ -220,7 +221,7 @@ public sealed class RestoreTests
         using var s = new ArchiveScript(nodes: 3, lost.Store.Objects, seed: 2);
         Assert.Null(s.Restore(new()).Error);
         s.CrashLeader(ClusterLog);
-        Assert.Equal(new Offset(Gap), s.TryWrite(Plain with { Partition = Partitions - 1 }, null, "new").BaseOffset);
+        Assert.Equal(new Offset(GapWithoutObjects), s.TryWrite(Plain with { Partition = Partitions - 1 }, null, "new").BaseOffset);
     }
 
     [Fact]
@@ -294,7 +295,7 @@ public sealed class RestoreTests
         Assert.Equal(new Offset(next), s.TryWrite(T, null, "new").BaseOffset);
         List<LogRecord> records = s.Read(T, 5);
         Assert.Equal([.. Range(5, 15).Select(i => $"{i} {i}"), $"{next} new"], records.Select(r => $"{r.Offset} {Text(r.Value)}"));
-        Assert.Equal(new Offset(Gap), s.TryWrite(Plain, null, "new").BaseOffset);
+        Assert.Equal(new Offset(GapWithoutObjects), s.TryWrite(Plain, null, "new").BaseOffset);
 
         s.Until(() => s.Status(Table) is { Topic: "table", Kind: PartitionArchive.Types.Kind.Backup });
         IEnumerable<LogRecord> table = s.Read(Table).GroupBy(record => Text(record.Key), (_, all) => all.Last());
