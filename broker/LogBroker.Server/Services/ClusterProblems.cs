@@ -164,7 +164,8 @@ internal static class ClusterProblems
         const Problem.Types.Scope Scope = Problem.Types.Scope.Cluster;
         foreach (NodeDescription outdated in cluster.Nodes.Where(node => node.IsOutdated))
         {
-            Add(problems, Scope, true, NodesCommand, $"{ClusterFeature.UpgradeAdvice(outdated.Node)}");
+            // Only this node knows why it has refused the peer.
+            Add(problems, Problem.Types.Scope.Node, true, NodesCommand, $"{ClusterFeature.UpgradeAdvice(outdated.Node)}");
         }
 
         NodeId[] unreachable = [.. cluster.Nodes.Where(node => !node.IsReachable).Select(node => node.Node)];

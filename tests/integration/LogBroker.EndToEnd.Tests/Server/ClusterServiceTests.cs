@@ -154,9 +154,11 @@ public sealed class ClusterServiceTests : IAsyncLifetime
     {
         ClusterDescription cluster = _cluster.Nodes[1].Broker.Cluster;
         NodeDescription[] nodes = [.. cluster.Nodes.Select(n => n.Node.Value == 3 ? n with { IsReachable = false, IsOutdated = true } : n)];
+        Problem first = ClusterProblems.Of(_cluster.Nodes[1].Broker.Status, cluster with { Nodes = nodes }, 10)[0];
         Assert.Equal(
             "node 3 runs a version before 0.6.0: upgrade all nodes to 0.6.0 first, or stop them all and upgrade them together",
-            ClusterProblems.Of(_cluster.Nodes[1].Broker.Status, cluster with { Nodes = nodes }, 10)[0].Sentence);
+            first.Sentence);
+        Assert.Equal((Problem.Types.Scope.Node, true), (first.Scope, first.Critical)); // so that it leads the summary of `cluster health`
     }
 
     private async Task<TResponse> Call<TRequest, TResponse>(Method<TRequest, TResponse> method, TRequest request) =>
