@@ -218,9 +218,13 @@ internal sealed class MetadataCache(BrokerCalls calls)
                 }
                 else
                 {
-                    partitions[p] = fresh is null
-                        ? old!
-                        : old! with { ReplicaNodeIds = fresh.ReplicaNodeIds, ReplicaError = fresh.ReplicaError ?? old.ReplicaError };
+                    // A recovered partition has its leader before the metadata has the recovery.
+                    partitions[p] = fresh is null ? old! : old! with
+                    {
+                        ReplicaNodeIds = fresh.ReplicaNodeIds,
+                        ReplicaError = fresh.ReplicaError ?? old.ReplicaError,
+                        Recoveries = fresh.Recoveries.Count > old.Recoveries.Count ? fresh.Recoveries : old.Recoveries,
+                    };
                 }
             }
 
