@@ -26,7 +26,7 @@ internal sealed class ArchiveChecks
         {
             if (operation == "put" && key.Contains("/backup/", StringComparison.Ordinal) && !store.IsUnmounted
                 && PartitionOf(key) is { Compaction: not null } partition && !IsDeleted(partition)
-                && !TopicName.IsInternal(partition.Name.Topic))
+                && !TopicName.IsInternal(partition.Name.Topic) && !key.EndsWith(ArchiveKeys.OtherHistoryName, StringComparison.Ordinal))
             {
                 CheckBackup(partition, key[..(key.LastIndexOf('/') + 1)], mayMissTombstones);
             }
