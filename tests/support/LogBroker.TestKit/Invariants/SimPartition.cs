@@ -288,7 +288,10 @@ internal sealed partial class SimPartition(
         }
 
         // A group coordinator may store the same state twice in one millisecond, as for two aborts. No client has sent those batches.
-        if (item.Commits is null && !_bodies.TryAdd(item.Body, item.BaseOffset) && name.Topic != OffsetsTopic.Name)
+        // So may the controller, one after the other, for two equal requests.
+        bool MayRepeat() => name.Topic == OffsetsTopic.Name
+            || (name.Topic == SimCluster.MetadataTopic && _line.RecordBefore(item.BaseOffset).Body == item.Body);
+        if (item.Commits is null && !_bodies.TryAdd(item.Body, item.BaseOffset) && !MayRepeat())
         {
             throw new SimViolation(
                 "WrittenOnce",
