@@ -215,9 +215,16 @@ internal sealed class RollbackWorkload
             return;
         }
 
-        long endTicks = _clients.Cluster.Scheduler.NowTicks + SimScheduler.Ms(DrainMsMax);
+        long endTicks = 0;
+        string? awaited = null;
         for (int round = 1; _records.FirstUndelivered() is { } job; round++)
         {
+            if (job != awaited)
+            {
+                // The time is for one job, because an ordered queue delivers a long backlog one job at a time.
+                (awaited, endTicks) = (job, _clients.Cluster.Scheduler.NowTicks + SimScheduler.Ms(DrainMsMax));
+            }
+
             if (_clients.Cluster.Scheduler.NowTicks > endTicks)
             {
                 throw new SimViolation("NoJobIsSkipped", $"after the log went back, the queue does not deliver {job}");
