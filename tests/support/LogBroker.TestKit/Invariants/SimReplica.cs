@@ -151,10 +151,11 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         return true;
     }
 
-    /// <summary>Records what a leader committed in the step in which it found damage and was closed for a repair.</summary>
+    /// <summary>Records what it committed or flushed in the step in which it was closed for a repair.</summary>
     public void ObserveLastCommit()
     {
-        if (!partition.IsDeleted && IsDamaged && _role == RaftRole.Leader && Live!.Log.Bounds.HighWatermark > _highWatermark)
+        if (!partition.IsDeleted && IsDamaged && Live!.Log.Bounds is var bounds
+            && (_role == RaftRole.Leader ? bounds.HighWatermark > _highWatermark : bounds.Durable > _durable))
         {
             ObserveDamaged();
         }
