@@ -162,7 +162,7 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
     /// <summary>Stores the beginning of the first segment as the log start. Returns false if that is damaged.</summary>
     public bool TryStartAt(Offset firstSegment)
     {
-        if (_files.FindRepeatedMarker(firstSegment) is not { } start)
+        if (ReadRepeatedMarker() is not { } start)
         {
             return false;
         }
@@ -171,6 +171,18 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
         StoredLogStart.PutAfterMissing(batch, id, start, LoadDeletedBefore());
         env.State.Write(batch, sync: true);
         return true;
+
+        EpochRow? ReadRepeatedMarker()
+        {
+            try
+            {
+                return _files.FindRepeatedMarker(firstSegment);
+            }
+            catch (DiskReadException)
+            {
+                return null; // a repair can still take the start from another replica, and then replace this segment
+            }
+        }
     }
 
     /// <summary>Opens the intact prefix, and keeps the records after it in <c>.cut</c> files.</summary>
