@@ -20,8 +20,9 @@ internal sealed class SimVoterChecks(SimNode node, SimPartition partition)
     /// True when the replica that was opened last is deleted, or its deletion has begun: its directory is gone, or the state store has
     /// another identity without a vote.
     /// </summary>
-    public bool IsVacated =>
-        !node.Disk.PeekHasDirectory(_path) || (StoredIdentity() is { HasVote: false } stored && stored.Directory != _directory);
+    /// <remarks>A replica without a vote may store its first identity later, which replaces nothing.</remarks>
+    public bool IsVacated => !node.Disk.PeekHasDirectory(_path)
+        || (StoredIdentity() is { HasVote: false } stored && stored.Directory != _directory && (_hasVote || _directory != Guid.Empty));
 
     /// <summary>A process opened the replica.</summary>
     /// <param name="replica">The replica.</param>
