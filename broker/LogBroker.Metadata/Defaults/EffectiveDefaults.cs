@@ -106,7 +106,10 @@ public sealed class EffectiveDefaults
 
         foreach (string text in others.OfType<string>().Distinct())
         {
-            result = With(key, values, text) is { } other ? SafestDefault.Of(key, result, other, isStored) : result;
+            if (With(key, values, text) is { } other)
+            {
+                result = SafestDefault.Of(key, result, other, isStored);
+            }
         }
 
         return result;
