@@ -131,13 +131,17 @@ internal sealed class KeyedLoad : IAsyncDisposable
         return (start, records);
     }
 
-    /// <summary>Fetches from a replica. Returns the response even if it has an error, or null if there is no response.</summary>
+    /// <summary>
+    /// Fetches from a replica. Returns the response even if it has an error; null if there is none, or if a new leader does not serve yet.
+    /// </summary>
     public async Task<FetchedPartition?> FetchAsync(int node, int partition, long offset)
     {
         try
         {
             var wanted = new FetchPartition { Topic = Topic, Partition = partition, Offset = offset };
-            return (await _replicas[node].FetchHereAsync([wanted], CallTime)).Partitions.Single();
+            FetchedPartition fetched = (await _replicas[node].FetchHereAsync([wanted], CallTime)).Partitions.Single();
+            Protocol.BrokerError? error = fetched.Error is null ? null : Protocol.StatusDetails.ToError(fetched.Error);
+            return error?.Code == Protocol.ErrorCode.OffsetNotAvailable ? null : fetched;
         }
         catch (RpcException)
         {

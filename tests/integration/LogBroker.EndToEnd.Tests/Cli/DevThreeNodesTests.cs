@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using LogBroker.Client;
 
 namespace LogBroker.EndToEnd.Tests.Cli;
 
@@ -67,6 +68,8 @@ public sealed class DevThreeNodesTests : IAsyncLifetime
         (await Dev("kill", "2")).MustSucceed();
         (await Dev("kill", "3")).MustSucceed();
         await UntilHealth(11, "CRITICAL: the cluster has no controller");
+        await using var client = new LogBrokerClient(_servers);
+        await Wait.UntilAsync(async () => (await client.Topics.GetAsync("orders")).Partitions.All(p => p.LeaderNodeId == 0));
         for (int partition = 0; partition < Partitions; partition++)
         {
             long startedAt = Stopwatch.GetTimestamp();

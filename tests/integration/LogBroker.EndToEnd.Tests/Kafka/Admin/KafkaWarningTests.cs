@@ -14,7 +14,7 @@ public sealed class KafkaWarningTests
     {
         await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync();
         var creation = new CreateTopicsRequest { Topics = [new() { Name = "orders", NumPartitions = 3, ReplicationFactor = 2 }] };
-        Assert.Equal(0, (await cluster.RequestAsync<CreateTopicsResponse>(0, creation, 7)).Topics[0].ErrorCode);
+        await cluster.CreateAsync(0, creation);
         int at = (await cluster.MetadataAsync(0)).ControllerId % 3;
         await cluster.UntilAsync(at, metadata => metadata.Topics[0].Partitions is [{ ReplicaNodes.Length: 3 }, _, _], "orders");
 

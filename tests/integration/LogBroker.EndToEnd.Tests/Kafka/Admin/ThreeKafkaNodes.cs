@@ -68,6 +68,21 @@ internal sealed class ThreeKafkaNodes : IAsyncDisposable
         return await connection.RequestAsync<TResponse>(request, version);
     }
 
+    /// <summary>Sends a change to this node, and repeats it after NOT_CONTROLLER, as Kafka's clients do.</summary>
+    public async Task<TResponse> ChangeAsync<TResponse>(int at, IKafkaMessage request, short version, Func<TResponse, short> errorOf)
+        where TResponse : IKafkaMessage<TResponse>
+    {
+        TResponse response = default!;
+        await Wait.UntilAsync(async () =>
+            errorOf(response = await RequestAsync<TResponse>(at, request, version)) != (short)KafkaError.NotController);
+        Assert.Equal(KafkaError.None, (KafkaError)errorOf(response));
+        return response;
+    }
+
+    /// <summary>Creates one topic through this node, and returns its id.</summary>
+    public async Task<Guid> CreateAsync(int at, CreateTopicsRequest request) =>
+        (await ChangeAsync<CreateTopicsResponse>(at, request, 7, response => response.Topics[0].ErrorCode)).Topics[0].TopicId;
+
     /// <summary>A node's metadata for the given topics. Without names, it has no topics.</summary>
     public Task<MetadataResponse> MetadataAsync(int at, params string[] topics) => RequestAsync<MetadataResponse>(
         at,

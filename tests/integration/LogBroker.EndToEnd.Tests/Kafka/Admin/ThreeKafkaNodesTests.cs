@@ -15,8 +15,7 @@ public sealed class ThreeKafkaNodesTests
         {
             // The replicas are explicit, so the test knows the leader.
             string name = $"t{at}";
-            CreateTopicsResponse created = await cluster.RequestAsync<CreateTopicsResponse>(at, Topic(name, [3, 1, 2]), 7);
-            Assert.True(created.Topics[0].ErrorCode == 0, created.Topics[0].ErrorMessage);
+            await cluster.CreateAsync(at, Topic(name, [3, 1, 2]));
             MetadataResponse.MetadataResponsePartition[] returned = await Task.WhenAll(Enumerable.Range(0, 3).Select(async node =>
                 (await cluster.UntilAsync(node, a => a.Topics[0].Partitions is [{ LeaderId: 3, IsrNodes.Length: 3 }], name))
                     .Topics[0].Partitions[0]));
@@ -24,18 +23,15 @@ public sealed class ThreeKafkaNodesTests
             Assert.All(returned, p => Assert.Equal([3, 1, 2], p.ReplicaNodes));
             Assert.True(returned[0].LeaderEpoch > 0);
 
-            IncrementalAlterConfigsResponse altered = await cluster.RequestAsync<IncrementalAlterConfigsResponse>(
-                at, Retention(name, "5000"), 1);
-            Assert.True(altered.Responses[0].ErrorCode == 0, altered.Responses[0].ErrorMessage);
+            await cluster.ChangeAsync<IncrementalAlterConfigsResponse>(at, Retention(name, "5000"), 1, r => r.Responses[0].ErrorCode);
         }
 
         DescribeQuorumResponse quorum = await cluster.RequestAsync<DescribeQuorumResponse>(1, Quorum(), 2);
         Assert.Equal([1, 2, 3], quorum.Topics[0].Partitions[0].CurrentVoters.Select(v => v.ReplicaId).Order());
         for (int at = 0; at < 3; at++)
         {
-            DeleteTopicsResponse deleted = await cluster.RequestAsync<DeleteTopicsResponse>(
-                at, new DeleteTopicsRequest { TopicNames = [$"t{at}"] }, 5);
-            Assert.True(deleted.Responses[0].ErrorCode == 0, deleted.Responses[0].ErrorMessage);
+            var deletion = new DeleteTopicsRequest { TopicNames = [$"t{at}"] };
+            await cluster.ChangeAsync<DeleteTopicsResponse>(at, deletion, 5, r => r.Responses[0].ErrorCode);
         }
     }
 
@@ -44,7 +40,7 @@ public sealed class ThreeKafkaNodesTests
     public async Task Followers_describe_the_producers_of_their_replicas()
     {
         await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync();
-        Assert.Equal(0, (await cluster.RequestAsync<CreateTopicsResponse>(0, Topic("t", [3, 1, 2]), 7)).Topics[0].ErrorCode);
+        await cluster.CreateAsync(0, Topic("t", [3, 1, 2]));
         Assert.Equal(0, (await cluster.RunAsync("produce t", "a\n")).ExitCode);
         var request = new DescribeProducersRequest { Topics = [new() { Name = "t", PartitionIndexes = [0] }] };
         foreach (int at in Enumerable.Range(0, 3))
@@ -58,7 +54,7 @@ public sealed class ThreeKafkaNodesTests
     public async Task A_dead_node_is_omitted_from_metadata_until_it_returns()
     {
         await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync();
-        Assert.Equal(0, (await cluster.RequestAsync<CreateTopicsResponse>(0, Topic("t", [3, 1, 2]), 7)).Topics[0].ErrorCode);
+        await cluster.CreateAsync(0, Topic("t", [3, 1, 2]));
         MetadataResponse before = await cluster.UntilAsync(0, a => a.Topics[0].Partitions is [{ LeaderId: 3 }], "t");
         await cluster.KillAsync(2);
         for (int at = 0; at < 2; at++)
@@ -77,7 +73,7 @@ public sealed class ThreeKafkaNodesTests
     public async Task A_preferred_leader_is_elected_through_a_node_that_does_not_lead()
     {
         await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync();
-        Assert.Equal(0, (await cluster.RequestAsync<CreateTopicsResponse>(0, Topic("t", [3, 1, 2]), 7)).Topics[0].ErrorCode);
+        await cluster.CreateAsync(0, Topic("t", [3, 1, 2]));
         await cluster.UntilAsync(0, a => a.Topics[0].Partitions is [{ LeaderId: 3 }], "t");
 
         // A draining node gets its leaderships back only through an explicit election.

@@ -97,7 +97,7 @@ public sealed class ThreeNodesDataTests
                 },
             ],
         };
-        Assert.Equal(0, (await cluster.RequestAsync<CreateTopicsResponse>(0, request, 7)).Topics[0].ErrorCode);
+        await cluster.CreateAsync(0, request);
         int epoch = 0;
         for (int at = 0; at < 3; at++)
         {

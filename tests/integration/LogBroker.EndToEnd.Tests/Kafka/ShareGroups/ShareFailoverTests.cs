@@ -26,7 +26,7 @@ public sealed class ShareFailoverTests : IAsyncLifetime
         {
             Topics = [new() { Name = Topic, NumPartitions = -1, ReplicationFactor = -1, Assignments = [replicas] }],
         };
-        _topicId = (await _cluster.RequestAsync<CreateTopicsResponse>(0, create, 7)).Topics[0].TopicId;
+        _topicId = await _cluster.CreateAsync(0, create);
         await _cluster.UntilAsync(_leader - 1, m => m.Topics[0].Partitions is [{ IsrNodes.Length: 3 } p] && p.LeaderId == _leader, Topic);
     }
 
