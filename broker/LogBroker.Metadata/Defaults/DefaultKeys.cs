@@ -56,11 +56,13 @@ public static class DefaultKeys
         [.. TopicConfigKeys.All.ExceptBy(OfTopicsOnly, key => key.Key).Select(OfTopics).Concat(Others())
             .OrderBy(key => key.Name, StringComparer.Ordinal)];
 
+    private static readonly Dictionary<string, DefaultKey> ByName = All.ToDictionary(key => key.Name);
+
     /// <summary>The key of this name, or null.</summary>
-    public static DefaultKey? Find(string name) => All.FirstOrDefault(key => key.Name == name);
+    public static DefaultKey? Find(string name) => ByName.GetValueOrDefault(name);
 
     /// <summary>The default that existing topics have for a key, or null.</summary>
-    public static DefaultKey? Of(TopicConfigKey key) => All.FirstOrDefault(known => known.TopicKey?.Key == key.Key);
+    public static DefaultKey? Of(TopicConfigKey key) => Find(key.Key) is { TopicKey: not null } known ? known : null;
 
     /// <summary>The error message for a name that is no key.</summary>
     public static string UnknownKey(string name)

@@ -217,7 +217,9 @@ public static class TopicConfigKeys
             }
         }
 
-        if (errors.Count == 0 && config.CompactionLagMsMin > config.CompactionLagMsMax)
+        // As in Kafka, the cluster's defaults may contradict each other. The minimum then holds.
+        bool setsLag = overrides.ContainsKey("min.compaction.lag.ms") || overrides.ContainsKey("max.compaction.lag.ms");
+        if (errors.Count == 0 && setsLag && config.CompactionLagMsMin > config.CompactionLagMsMax)
         {
             errors["min.compaction.lag.ms"] =
                 $"min.compaction.lag.ms {config.CompactionLagMsMin} is above max.compaction.lag.ms {config.CompactionLagMsMax}";

@@ -46,7 +46,7 @@ internal static class KnownDifferences
         new(@"Configs\[(confluent\.(key|value)\.[a-z.]+|schema\.content\.validation)\]", "Kafka enforces no schemas"),
         new(@"remote\.storage\.enable is set to 'true'", "a single node has an archive without a setting; Kafka needs a plug-in"),
         new(@"Configs\[min\.insync\.replicas\]", "Kafka's default is a setting of the cluster"),
-        new(@"Configs\[(log\.)?retention\.ms\]", "the broker's key is log.retention.ms, which Kafka derives from log.retention.hours"),
+        new(@"Configs\[log\.retention\.ms\]\.Value", "a node describes the value in force, where Kafka has null and log.retention.hours"),
         new(@"an operation that does not exist: .*ErrorCode: Unknown \| InvalidRequest$", "the fault is the client's"),
         new(@"Topics\[orders\]\.Partitions\[1\]\.PartitionSize: - \| some$", "a log begins with a mark for its leader's epoch"),
 

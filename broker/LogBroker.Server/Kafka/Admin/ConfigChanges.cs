@@ -101,7 +101,7 @@ internal sealed class ConfigChanges(IBroker broker, ConsumerGroupConfigs consume
             error = (await new AuditedChanges(broker, caller, cancellation).ChangeDefaults(defaults.Value)).Error;
             if (error?.Code is ErrorCode.InvalidConfig or ErrorCode.UnsupportedVersion)
             {
-                return AdminErrors.Create(KafkaError.InvalidRequest, error.Message); // as Kafka does for a bad value of a broker key
+                return AdminErrors.Create(KafkaError.InvalidRequest, KafkaDefaults.MessageOf(error)); // as Kafka does for a broker key
             }
         }
 

@@ -92,9 +92,9 @@ internal sealed class DescribeConfigsHandler(KafkaCluster cluster, KafkaNodeConf
             Synonyms = request.IncludeSynonyms
             ?
             [
-                .. entry.Synonyms.Select(s => new DescribeConfigsResponse.DescribeConfigsSynonym
+                .. entry.Synonyms.Where(s => s.Name is not null).Select(s => new DescribeConfigsResponse.DescribeConfigsSynonym
                 {
-                    Name = s.Name,
+                    Name = s.Name!,
                     Value = s.Value,
                     Source = (sbyte)s.Source,
                 }),

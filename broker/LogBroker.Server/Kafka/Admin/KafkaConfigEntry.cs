@@ -24,8 +24,8 @@ internal enum KafkaConfigSource : sbyte
     Group = 8,
 }
 
-/// <summary>A value, with the key and source that set it.</summary>
-internal readonly record struct KafkaConfigSynonym(string Name, string Value, KafkaConfigSource Source);
+/// <summary>A value, with the key and source that set it. One without a name is not listed among the synonyms.</summary>
+internal readonly record struct KafkaConfigSynonym(string? Name, string Value, KafkaConfigSource Source);
 
 /// <summary>A configuration value as reported to Kafka clients.</summary>
 /// <param name="Name">The key.</param>

@@ -34,11 +34,28 @@ internal static class KafkaDefaults
         [DefaultKeys.TransactionalIdExpiry] = DefaultKeys.TransactionalIdExpiry,
     };
 
-    /// <summary>The broker key of a topic key or of another default.</summary>
-    public static string NameOf(string key) => Names.GetValueOrDefault(key, "log." + key);
+    /// <summary>The built-in values that Kafka has under another key. It lists them only behind a value of the broker.</summary>
+    private static readonly Dictionary<string, KafkaConfigSynonym> BuiltInUnderOtherKey = new(StringComparer.Ordinal)
+    {
+        ["flush.ms"] = new("log.flush.scheduler.interval.ms", "9223372036854775807", KafkaConfigSource.Default),
+        ["retention.ms"] = new("log.retention.hours", "168", KafkaConfigSource.Default),
+        ["segment.jitter.ms"] = new("log.roll.jitter.hours", "0", KafkaConfigSource.Default),
+        ["segment.ms"] = new("log.roll.hours", "168", KafkaConfigSource.Default),
+    };
 
     /// <summary>The default that a broker key names, or null.</summary>
     public static DefaultKey? Find(string name) => DefaultKeys.All.FirstOrDefault(key => NameOf(key.Name) == name);
+
+    /// <summary>The default's broker key in milliseconds, for one such as log.retention.hours; otherwise null.</summary>
+    public static string? InMilliseconds(string name) =>
+        name.Split('.') is [.. var start, "hours" or "minutes"] && Find(string.Join('.', [.. start, "ms"])) is { } key
+            ? NameOf(key.Name)
+            : null;
+
+    /// <summary>The message of a refused change, with the broker key before each reason.</summary>
+    public static string MessageOf(BrokerError error) => error is { Code: ErrorCode.InvalidConfig, Metadata.Count: > 0 }
+        ? string.Join("; ", error.Metadata.Select(entry => $"Invalid value for configuration {NameOf(entry.Key)} ({entry.Value})"))
+        : error.Message;
 
     /// <summary>All defaults, as the description of a node has them.</summary>
     public static IEnumerable<KafkaConfigEntry> Of(EffectiveDefaults defaults) =>
@@ -66,7 +83,15 @@ internal static class KafkaDefaults
             Add(key.Show(defaults.Configured), KafkaConfigSource.StaticBroker);
         }
 
-        Add(key.BuiltIn, KafkaConfigSource.Default);
+        if (BuiltInUnderOtherKey.TryGetValue(key.Name, out KafkaConfigSynonym builtIn))
+        {
+            synonyms.Add(synonyms.Count > 0 ? builtIn : builtIn with { Name = null, Value = key.BuiltIn });
+        }
+        else
+        {
+            Add(key.BuiltIn, KafkaConfigSource.Default);
+        }
+
         return [.. synonyms];
     }
 
@@ -101,6 +126,8 @@ internal static class KafkaDefaults
 
         return new DefaultsChange(set, unset, validateOnly);
     }
+
+    private static string NameOf(string key) => Names.GetValueOrDefault(key, "log." + key);
 
     private static KafkaConfigEntry EntryOf(DefaultKey key, KafkaConfigSynonym[] synonyms) =>
         new(NameOf(key.Name), key.TopicKey is null && key.Type == TopicConfigType.Int64 ? TopicConfigType.Int32 : key.Type,

@@ -25,5 +25,5 @@ internal static class KafkaTopicConfigs
 
     private static KafkaConfigSynonym[] DefaultsOf(TopicConfigKey key, EffectiveDefaults defaults) => DefaultKeys.Of(key) is { } known
         ? KafkaDefaults.SynonymsOf(known, defaults)
-        : [new KafkaConfigSynonym(KafkaDefaults.NameOf(key.Key), key.Show(BuiltIn), KafkaConfigSource.Default)];
+        : [new KafkaConfigSynonym(Name: null, key.Show(BuiltIn), KafkaConfigSource.Default)];
 }

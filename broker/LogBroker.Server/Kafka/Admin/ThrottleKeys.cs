@@ -38,6 +38,12 @@ internal static class ThrottleKeys
                         ErrorCode.InvalidArgument, $"{key} is the same on all nodes; change it for the default broker (--entity-default)");
                 }
 
+                if (KafkaDefaults.InMilliseconds(key) is { } inMs)
+                {
+                    return new BrokerError(
+                        ErrorCode.InvalidArgument, $"{key} cannot be changed; set {inMs} for the default broker (--entity-default)");
+                }
+
                 return new BrokerError(
                     ErrorCode.InvalidArgument,
                     $"{ShownValue.Of(key)} of a node cannot be changed by a Kafka request. docs/reference/configuration.md lists a node's "

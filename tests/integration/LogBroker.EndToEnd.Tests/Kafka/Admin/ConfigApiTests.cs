@@ -18,8 +18,10 @@ public sealed class ConfigApiTests
         DescribeConfigsResponse.DescribeConfigsResourceResult retention = topic.Configs.Single(c => c.Name == "retention.ms");
         Assert.Equal(("5000", 1, 5, false), (retention.Value, retention.ConfigSource, retention.ConfigType, retention.ReadOnly));
         Assert.Equal(
-            [("retention.ms", "5000", 1), ("log.retention.ms", "3600000", 4), ("log.retention.ms", "604800000", 5)],
+            [("retention.ms", "5000", 1), ("log.retention.ms", "3600000", 4), ("log.retention.hours", "168", 5)],
             retention.Synonyms.Select(s => (s.Name, s.Value, (int)s.Source)));
+        Assert.All(topic.Configs.Where(c => c.Name is "segment.ms" or "remote.storage.enable"), c => Assert.Empty(c.Synonyms));
+        Assert.Equal("604800000", topic.Configs.Single(c => c.Name == "segment.ms").Value);
         Assert.Contains("deleted", retention.Documentation, StringComparison.Ordinal);
         Assert.Equal("compact", topic.Configs.Single(c => c.Name == "cleanup.policy").Value);
         DescribeConfigsResponse.DescribeConfigsResourceResult size = topic.Configs.Single(c => c.Name == "max.message.bytes");
@@ -109,9 +111,32 @@ public sealed class ConfigApiTests
             [("log.cleanup.policy", "delete,compact", 3), ("log.retention.ms", "-1", 3), ("offsets.retention.minutes", "90", 3)],
             (await DescribeAsync(listener, Node, "")).Configs.Select(c => (c.Name, c.Value, (int)c.ConfigSource)));
         Assert.Equal(
-            [("-1", 3), ("3600000", 4), ("604800000", 5)],
+            [("-1", 3), ("3600000", 4), ("168", 5)],
             (await DescribeAsync(listener, Topic, "t", "retention.ms")).Configs[0].Synonyms.Select(s => (s.Value, (int)s.Source)));
         Assert.Empty(listener.Broker.Topics.Find("t")!.Overrides);
+    }
+
+    [Theory]
+    [InlineData("log.roll.ms", "soon", "configuration log.roll.ms (segment.ms: \"soon\" is not")]
+    [InlineData("log.retention.hours", "5", "set log.retention.ms for the default broker")]
+    public async Task A_refused_default_is_named_by_its_broker_key(string key, string value, string words)
+    {
+        await using AdminListener listener = await AdminListener.OpenAsync();
+        var refused = await AlterAsync(listener, Node, "", (key, 0, value));
+        Assert.Equal(42, refused.ErrorCode);
+        Assert.Contains(words, refused.ErrorMessage, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Default_compaction_lags_may_contradict_each_other_but_a_topics_own_may_not()
+    {
+        await using AdminListener listener = await AdminListener.OpenAsync();
+        var response = await AlterAsync(
+            listener, Node, "", ("log.cleaner.min.compaction.lag.ms", 0, "1000"), ("log.cleaner.max.compaction.lag.ms", 0, "10"));
+        Assert.Equal(0, response.ErrorCode);
+        await listener.CreateAsync("t");
+        Assert.Equal(0, (await AlterAsync(listener, Topic, "t", ("retention.ms", 0, "5000"))).ErrorCode);
+        Assert.Equal(40, (await AlterAsync(listener, Topic, "t", ("max.compaction.lag.ms", 0, "20"))).ErrorCode);
     }
 
     [Fact]
