@@ -61,9 +61,10 @@ internal sealed class MetadataFollower(
                     + "put its missing files back, or restore the data directory from a backup");
         }
 
-        if (self.IsStandalone && !logs.Space.IsFull && metadata.State.RecordsForDefaults(self.Id) is [_, ..] records)
+        if (self.IsStandalone && !logs.Space.IsFull)
         {
-            _ = await metadata.Change(records, self.WallClockMs); // after a refusal, DefaultsCommands repeats it
+            // After a refusal, DefaultsCommands.Tick repeats it.
+            _ = await DefaultsCommands.Store(self, metadata.State, null, records => metadata.Change(records, self.WallClockMs));
         }
 
         cluster.Metadata = metadata;
