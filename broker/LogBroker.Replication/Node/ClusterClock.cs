@@ -7,7 +7,8 @@ namespace LogBroker.Replication;
 /// <summary>The clocks in a heartbeat, in milliseconds since 1970-01-01.</summary>
 /// <param name="OwnMs">The clock of the sender's machine.</param>
 /// <param name="AgreedMs">The time that the sender has from a majority, or 0.</param>
-public readonly record struct ClockReport(long OwnMs, long AgreedMs);
+/// <param name="DeletionMs">The sender's <see cref="DeletionClock"/>, or 0 until that has a time.</param>
+public readonly record struct ClockReport(long OwnMs, long AgreedMs, long DeletionMs);
 
 /// <summary>What a node's time rests on.</summary>
 internal enum ClockBasis

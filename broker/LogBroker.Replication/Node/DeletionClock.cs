@@ -81,6 +81,24 @@ internal sealed class DeletionClock
         }
     }
 
+    /// <summary>The time without a look at the wall clock, for peers; 0 until it has one.</summary>
+    public long AcceptedAt(long monotonicMs)
+    {
+        lock (_gate)
+        {
+            return _offsetMs is { } offsetMs ? monotonicMs + offsetMs : 0;
+        }
+    }
+
+    /// <summary>A clock without a time begins at a peer's, so that it holds back the jumps that the peer does.</summary>
+    public void BeginAt(long peerMs, long monotonicMs)
+    {
+        lock (_gate)
+        {
+            _offsetMs ??= peerMs - monotonicMs;
+        }
+    }
+
     /// <summary>Null until the clock has a time.</summary>
     public DeletionClockState? StateAt(long monotonicMs)
     {

@@ -78,7 +78,19 @@ internal sealed class LocalNode(TimeProvider time, bool hasPeers = false)
     public long MonotonicMs => Time.GetElapsedTime(_started).Ticks / TimeSpan.TicksPerMillisecond;
 
     /// <summary>The clocks for a heartbeat.</summary>
-    public ClockReport ReportClocks() => new(MachineClockMs, Clock.Estimate.HasAgreedTime ? WallClockMs : 0);
+    public ClockReport ReportClocks() =>
+        new(MachineClockMs, Clock.Estimate.HasAgreedTime ? WallClockMs : 0, DeletionClock.AcceptedAt(MonotonicMs));
+
+    /// <summary>Takes the clocks of a peer's heartbeat, as <see cref="ClusterClock.OnHeartbeat"/> describes them.</summary>
+    public void OnPeerClocks(NodeId from, ClockReport report, long echoedMs)
+    {
+        if (report.DeletionMs != 0)
+        {
+            DeletionClock.BeginAt(report.DeletionMs, MonotonicMs);
+        }
+
+        Clock.OnHeartbeat(from, report, echoedMs, MonotonicMs);
+    }
 
     /// <summary>Updates <see cref="Clock"/>. Tick thread only.</summary>
     public void CompareClocks(IReadOnlyList<ClusterNode> others) => Clock.Update(others, MachineClockMs, MonotonicMs);
@@ -91,11 +103,13 @@ internal sealed class LocalNode(TimeProvider time, bool hasPeers = false)
         return DeletionClock.StateAt(MonotonicMs);
     }
 
-    private DeletionClock DeletionClock => LazyInitializer.EnsureInitialized(
-        ref _deletionClock, () => new(EarlierDeletionClock, Settings.ClockJumpHoldMs, LogJump));
+    private DeletionClock DeletionClock => _deletionClock ?? Publish(ref _deletionClock, EarlierDeletionClock, LogJump);
 
-    private DeletionClock KeyExpiryClock => LazyInitializer.EnsureInitialized(
-        ref _keyExpiryClock, () => new(earlier: null, Settings.ClockJumpHoldMs, onJump: static (_, _) => { }));
+    private DeletionClock KeyExpiryClock => _keyExpiryClock ?? Publish(ref _keyExpiryClock, earlier: null, static (_, _) => { });
+
+    /// <summary>Creates a clock, unless another thread was faster. LazyInitializer would allocate a delegate for each read.</summary>
+    private DeletionClock Publish(ref DeletionClock? clock, DeletionClockState? earlier, Action<long, long> onJump) =>
+        Interlocked.CompareExchange(ref clock, new(earlier, Settings.ClockJumpHoldMs, onJump), null) ?? clock;
 
     private long Read(DeletionClock clock)
     {

@@ -365,7 +365,7 @@ internal sealed class PeerRouter : IPeerReceiver
 
         Disks?.OnHeartbeat(from, heartbeat);
         HeartbeatResult result = Liveness.OnHeartbeat(from, Boot, heartbeat);
-        _self.Clock.OnHeartbeat(from.Node, heartbeat.Clocks, result.EchoedMs, _self.MonotonicMs);
+        _self.OnPeerClocks(from.Node, heartbeat.Clocks, result.EchoedMs);
         if (result.IsRestarted)
         {
             LeaderGone(from.Node);

@@ -304,6 +304,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             Condition = (int)heartbeat.Condition,
             ClockMs = heartbeat.Clocks.OwnMs,
             AgreedClockMs = heartbeat.Clocks.AgreedMs,
+            DeletionClockMs = heartbeat.Clocks.DeletionMs,
             IsWaitingToStop = heartbeat.IsWaitingToStop,
             LaggingDigest = heartbeat.LaggingDigest,
         };
@@ -403,7 +404,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
                 new DiskGeneration(new DirectoryId(heartbeat.NotedDisk), PeerChecks.NonNegative(heartbeat.NotedAge, "noted_age")),
                 heartbeat.IsOldCopy),
             Condition = (NodeCondition)Math.Clamp(heartbeat.Condition, 0, (int)NodeCondition.Unhealthy),
-            Clocks = new ClockReport(heartbeat.ClockMs, heartbeat.AgreedClockMs),
+            Clocks = new ClockReport(heartbeat.ClockMs, heartbeat.AgreedClockMs, heartbeat.DeletionClockMs),
             IsWaitingToStop = heartbeat.IsWaitingToStop,
             LaggingDigest = heartbeat.LaggingDigest,
         };

@@ -37,6 +37,9 @@ public readonly record struct PeerHeartbeat(
 
     /// <summary>True while a preStop hook delays the sender's stop.</summary>
     public bool IsWaitingToStop { get; init; }
+
+    /// <summary>The time by which the sender deletes, or 0.</summary>
+    public long DeletionClockMs { get; init; }
 }
 
 /// <summary>A manual codec for <c>Heartbeat</c> frames: the same bytes as the generated one. Pure and thread-safe.</summary>
@@ -59,10 +62,11 @@ public static class PeerHeartbeatCodec
     private const int ClockField = 14;
     private const int AgreedClockField = 15;
     private const int WaitingToStopField = 16;
+    private const int DeletionClockField = 17;
     private const int FlagBytes = 2;
 
     /// <summary>From field 16 on, a tag takes two bytes.</summary>
-    private const int LongTagFlagBytes = 3;
+    private const int LongTagExtraBytes = 1;
 
     /// <summary>Bytes of the whole frame.</summary>
     public static int SizeOf(in PeerHeartbeat heartbeat) => PeerFrameCodec.SizeOf(BodyBytes(heartbeat));
@@ -88,6 +92,7 @@ public static class PeerHeartbeatCodec
         writer.Field(ClockField, heartbeat.ClockMs);
         writer.Field(AgreedClockField, heartbeat.AgreedClockMs);
         writer.Field(WaitingToStopField, heartbeat.IsWaitingToStop ? 1 : 0);
+        writer.Field(DeletionClockField, heartbeat.DeletionClockMs);
         Invariant.Require(writer.Written == destination.Length);
     }
 
@@ -110,6 +115,7 @@ public static class PeerHeartbeatCodec
         long clockMs = 0;
         long agreedClockMs = 0;
         bool isWaitingToStop = false;
+        long deletionClockMs = 0;
         var reader = new WireReader(body);
         bool isValid = true;
         while (isValid && !reader.IsAtEnd)
@@ -132,6 +138,7 @@ public static class PeerHeartbeatCodec
                 ClockField << 3 => reader.TryReadInt64(out clockMs),
                 AgreedClockField << 3 => reader.TryReadInt64(out agreedClockMs),
                 WaitingToStopField << 3 => reader.TryReadBool(out isWaitingToStop),
+                DeletionClockField << 3 => reader.TryReadInt64(out deletionClockMs),
                 _ => reader.TrySkip(tag),
             };
         }
@@ -148,6 +155,7 @@ public static class PeerHeartbeatCodec
             ClockMs = clockMs,
             AgreedClockMs = agreedClockMs,
             IsWaitingToStop = isWaitingToStop,
+            DeletionClockMs = deletionClockMs,
         };
         return isValid;
     }
@@ -168,5 +176,6 @@ public static class PeerHeartbeatCodec
         + WireFormat.FieldSize(heartbeat.Condition)
         + WireFormat.FieldSize(heartbeat.ClockMs)
         + WireFormat.FieldSize(heartbeat.AgreedClockMs)
-        + (heartbeat.IsWaitingToStop ? LongTagFlagBytes : 0);
+        + (heartbeat.IsWaitingToStop ? FlagBytes + LongTagExtraBytes : 0)
+        + (heartbeat.DeletionClockMs != 0 ? WireFormat.FieldSize(heartbeat.DeletionClockMs) + LongTagExtraBytes : 0);
 }

@@ -53,7 +53,7 @@ internal static class PeerSamples
             Disk = new DiskGeneration(new DirectoryId(Guid.NewGuid()), 7),
             EchoDisk = new StoredGeneration(new DiskGeneration(new DirectoryId(Guid.NewGuid()), 8), true),
             LaggingDigest = ulong.MaxValue,
-            Clocks = new ClockReport(1_800_000_000_000, 1_700_000_000_000),
+            Clocks = new ClockReport(1_800_000_000_000, 1_700_000_000_000, 1_600_000_000_000),
             IsWaitingToStop = true,
         },
         new Heartbeat(1, default, 0, 0, 0, false),

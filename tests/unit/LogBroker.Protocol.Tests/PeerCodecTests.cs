@@ -100,6 +100,7 @@ public sealed class PeerCodecTests
             LaggingDigest = unchecked((ulong)lagging),
             ClockMs = lagging,
             AgreedClockMs = lagging / 2,
+            DeletionClockMs = lagging / 3,
             Condition = (int)(lagging & 3),
             IsWaitingToStop = waiting,
         };
@@ -326,6 +327,7 @@ public sealed class PeerCodecTests
         LaggingDigest = h.LaggingDigest,
         ClockMs = h.ClockMs,
         AgreedClockMs = h.AgreedClockMs,
+        DeletionClockMs = h.DeletionClockMs,
         Condition = h.Condition,
         WaitingToStop = h.IsWaitingToStop,
     };

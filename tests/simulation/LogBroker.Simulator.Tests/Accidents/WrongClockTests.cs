@@ -64,6 +64,19 @@ public sealed class WrongClockTests
     }
 
     [Fact]
+    [Guarantee("A clock jump deletes nothing at once")]
+    public void ANodeWithANewDiskHoldsTheJumpThatItsPeersHold()
+    {
+        using var script = Start(3, [1, 2, 3]);
+        SetClocks(script, TimeSpan.FromDays(30));
+        script.Script.Run(10_000);
+        script.Restart([1], node => node.Wipe(disk: true, store: true));
+        Lead(script);
+        script.Script.Run(10_000);
+        script.AssertServes(0, 12);
+    }
+
+    [Fact]
     public void WithoutAMajorityRecordsExpireByTheLastAgreedTime()
     {
         using var script = Start(3, [1], "retention.ms=30000");
