@@ -136,7 +136,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
     /// <summary>
     /// Remembers that a log may have lost its end. Call it before the replica starts. A voter is then in doubt (R68). A sole voter has no
     /// leader that would bring the end back (T28 in docs/internals/transactions.md); without its hard state it has also lost the checkpoint
-    /// that would show a loss.
+    /// that would show a loss. Any other replica without its hard state may be an old copy that no peer can recognize (C7).
     /// </summary>
     public void RecordLostEnd(PartitionInfo partition, PartitionLog log)
     {
@@ -155,6 +155,10 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
             bool lacksCommitted = HardStateStore.LoadHighWatermark(logs.State, partition.Id) > log.Bounds.End
                 && partition.Topic.Config.Durability != TopicDurability.Memory;
             LostEnd.Put(batch, logs.State, partition.Id, lacksCommitted ? EndLoss.Assumed : EndLoss.Possible, new Epoch(last.Value + 1));
+        }
+        else if (stored == Epoch.None && log.Bounds.LogStart < log.Bounds.End)
+        {
+            StaleLogs.Mark(batch, partition.Id);
         }
         else if (loss >= TailLoss.Damaged && stored > Epoch.None && sets.Contains(self.Id) && _identities.Of(partition).HasVotingRights)
         {

@@ -4,7 +4,7 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Remembers the logs that come from a stale data directory, until they have caught up or are discarded. The other replicas may have
+/// Remembers the logs that may come from a stale data directory, until they have caught up or are discarded. The other replicas may have
 /// removed tombstones that such a log never had (C7 in docs/internals/replication.md).
 /// <code>S  u8 version = 1</code>
 /// </summary>
@@ -18,12 +18,14 @@ internal static class StaleLogs
         {
             if (StateKey.KindOf(key) == StateKind.HardState)
             {
-                batch.Put(KeyOf(StateKey.PartitionOf(key)), [1]);
+                Mark(batch, StateKey.PartitionOf(key));
             }
         }
 
         return batch;
     }
+
+    public static void Mark(StateBatch batch, PartitionId partition) => batch.Put(KeyOf(partition), [1]);
 
     public static bool Contains(IStateStore state, PartitionId partition) => state.Get(KeyOf(partition)) is not null;
 

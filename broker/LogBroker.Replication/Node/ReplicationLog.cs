@@ -30,7 +30,7 @@ internal static partial class ReplicationLog
     public static partial void GivenUp(ILogger log, string partition, string position);
 
     [LoggerMessage(3048, LogLevel.Warning,
-        "Partition {Partition} comes from a stale data directory, and its leader has compacted past offset {End}: copying it again")]
+        "Partition {Partition} may come from a stale data directory, and its leader has compacted past offset {End}: copying it again")]
     public static partial void StaleLogDiscarded(ILogger log, string partition, long end);
 
     [LoggerMessage(3213, LogLevel.Warning,

@@ -120,7 +120,7 @@ public enum StateKind : byte
     /// <summary>Present while the log is being emptied (reset). Written by the log, synced with the new log start.</summary>
     ResetBegun = (byte)'r',
 
-    /// <summary>The log comes from a stale data directory, and has not caught up. Synced before the directory gets a new id.</summary>
+    /// <summary>The log may come from a stale data directory, and has not caught up. Synced before its replica starts.</summary>
     StaleLog = (byte)'S',
 
     /// <summary>Raft hard state. Written by the replica.</summary>

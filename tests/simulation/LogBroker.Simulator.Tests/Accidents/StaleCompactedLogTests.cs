@@ -25,6 +25,18 @@ public sealed class StaleCompactedLogTests
     }
 
     [Fact]
+    public void C7_ADeletedKeyStaysDeletedIfTheCopyLacksItsStateStore()
+    {
+        using ArchiveScript s = WithDeletedKey(out SimDiskCopy monday);
+        new AccidentScript(s.Script).Restart([3], node =>
+        {
+            node.Restore(monday);
+            node.Wipe(disk: false, store: true);
+        });
+        AssertStaysDeleted(s);
+    }
+
+    [Fact]
     public void C7_TheFilesStayWithoutALeaderAndACrashDoesNotForgetThatTheyAreStale()
     {
         using ArchiveScript s = WithDeletedKey(out SimDiskCopy monday);

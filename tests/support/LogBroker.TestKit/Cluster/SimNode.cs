@@ -247,6 +247,7 @@ internal sealed class SimNode
         if (store)
         {
             Store.Wipe();
+            MayBeOldCopy |= !disk;
         }
     }
 
@@ -264,8 +265,8 @@ internal sealed class SimNode
     /// <summary>Takes a snapshot of its disks, whether it is running or not.</summary>
     public SimDiskCopy Copy() => new(Disk.Copy(), Store.Copy(), Tables.Copy());
 
-    /// <summary>True once it has had its disks replaced by an earlier snapshot.</summary>
-    public bool WasRestored { get; private set; }
+    /// <summary>True once it has had its disks replaced by an earlier snapshot, or has lost the state store that would show that.</summary>
+    public bool MayBeOldCopy { get; private set; }
 
     /// <summary>Replaces its disks with an earlier snapshot. The node must be down.</summary>
     /// <param name="copy">The snapshot.</param>
@@ -275,7 +276,7 @@ internal sealed class SimNode
         Invariant.Require(State == SimNodeState.Down);
         _cluster.Trace.Note("restore", Id.Value, isSnapshot ? 1 : 0);
         Wipes++;
-        WasRestored = true;
+        MayBeOldCopy = true;
         Disk.Restore(copy.Disk, keepsBirths: isSnapshot);
         Store.Restore(copy.Store);
         Tables.Restore(copy.Tables);

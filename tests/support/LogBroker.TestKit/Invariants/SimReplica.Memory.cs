@@ -62,7 +62,7 @@ internal sealed partial class SimReplica
 
         bool countsForNothing = IsExempt && !Live!.Core.HasVotingRights && !partition.IsDurable;
         bool mayHaveCompactedCopies = node.WasDamaged && partition is { IsDurable: false, Compaction: not null };
-        bool mayLackTombstones = node.WasRestored && IsExempt && !Live!.Core.HasVotingRights && partition.Compaction is not null;
+        bool mayLackTombstones = node.MayBeOldCopy && IsExempt && !Live!.Core.HasVotingRights && partition.Compaction is not null;
         if (!partition.MayHaveLost && !partition.HasLostInMemory && !countsForNothing && !mayHaveCompactedCopies && !mayLackTombstones)
         {
             throw new SimViolation(
