@@ -68,7 +68,7 @@ internal sealed class TopicPlanner(
         // A mirror must go on at its source's offsets.
         TopicRestored.Types.Partition? earlier = topic.Archive.RestoredPartition(index);
         long used = Math.Max(chain.End.Value, Math.Max(committed.GetValueOrDefault(name), earlier?.Next ?? 0));
-        long skipped = gap ?? (topic.Config.IsArchived || topic.Config.IsCompacted ? GapAfterObjects : GapWithoutObjects);
+        long skipped = gap ?? (chain.End > Offset.Zero || topic.Config.IsCompacted ? GapAfterObjects : GapWithoutObjects);
         long NextAfter(long end) => skipped == 0 || topic.Config.IsMirror ? end : used + skipped;
         if (topic.Config.IsCompacted && backup is null && earlier is { Backup: > 0 })
         {

@@ -59,7 +59,7 @@ internal static class RestoreCommand
         if (options.Gap is null && report.Topics.Count > 0)
         {
             context.Info(
-                "new records skip a billion offsets, or a trillion in topics that were neither archived nor compacted (--gap); Kafka's "
+                "new records skip a billion offsets, or a trillion where the store had none of the records (--gap); Kafka's "
                 + "tools count them as lag until readers have passed them");
         }
 

@@ -8,8 +8,8 @@ public sealed record RestoreOptions
     public bool TakeOver { get; init; }
 
     /// <summary>
-    /// The offsets to skip after each partition's last restored record. Null, the default, is a billion, or a trillion in a topic that was
-    /// neither archived nor compacted.
+    /// The offsets to skip after each partition's last restored record. Null, the default, is a billion, or a trillion in a partition that
+    /// has no objects and is not compacted.
     /// </summary>
     public long? Gap { get; init; }
 

@@ -209,6 +209,20 @@ public sealed class RestoreTests
         Assert.Contains("has changed since", drill.Restore(new() { TakeOver = true }).Error!.Message);
     }
 
+    [Fact]
+    public void A20_AnArchivedPartitionWithoutObjectsSkipsTheLargerGap()
+    {
+        using var lost = new ArchiveScript(nodes: 1);
+        lost.Script.Create(T.Topic, 1, Pairs(Tiered));
+        lost.UntilUploaded();
+
+        using var s = new ArchiveScript(nodes: 1, lost.Store.Objects, seed: 2);
+        Assert.Null(s.Restore(new()).Error);
+        Assert.Equal(new Offset(GapWithoutObjects), s.TryWrite(T, null, "new").BaseOffset);
+        s.UntilOnlyArchived(T);
+        Assert.Equal([GapWithoutObjects], s.Offsets(T, 0));
+    }
+
     /// <summary>A simulated metadata batch has 64 KiB. A real one overflows at about 8,000 partitions with five replicas.</summary>
     [HeavyFact]
     public void A19_ATopicWhoseOffsetsAndPlacementsExceedOneMetadataBatchIsRestored()
