@@ -70,7 +70,7 @@ internal sealed class ReplicaTicks(
         }
 
         logs.DeletedSegments.Sweep();
-        if (hosted.Topics.Any(t => t.Partitions.Any(p => p.IsMissing)))
+        if (hosted.Topics.Any(t => t.Partitions.Any(p => p is HostedPartition.Postponed)))
         {
             threads.Start(() => changes.Run(() => hosting.Reconcile()));
         }
@@ -154,7 +154,7 @@ internal sealed class ReplicaTicks(
 
     private bool HealIfDamaged(PartitionReplica replica)
     {
-        if (replica.Log.Damage is null)
+        if (replica.Log.CloseReason is null)
         {
             return false;
         }

@@ -38,12 +38,12 @@ public sealed partial class RaftCore
     }
 
     /// <summary>R68: a candidate with a later epoch marker has what this replica may have lost.</summary>
-    private bool IsInDoubtAbout(LogPosition candidate) => IsInDoubt && candidate.Epoch <= _epochInDoubt;
+    private bool IsInDoubtAbout(LogPosition candidate) => Votes.IsInDoubt(_epochInDoubt, candidate.Epoch);
 
     /// <summary>R68: a later epoch marker comes from a leader that had every committed entry, and so does the log before it.</summary>
     private void EndDoubtIfCaughtUp()
     {
-        if (Durable.Epoch > _epochInDoubt)
+        if (!Votes.IsInDoubt(_epochInDoubt, Durable.Epoch))
         {
             _epochInDoubt = Epoch.None;
         }

@@ -72,7 +72,7 @@ internal sealed class DiskRenewal(
         foreach (PartitionReplica replica in cluster.Hosted.Replicas.ToArray())
         {
             HostedTopic topic = cluster.Hosted.Find(replica.Topic.Name)!;
-            await metadata.Reopen(new PartitionInfo(topic.Info, replica.Index), "the data directory is stale", replica.Log.Damage);
+            await metadata.Reopen(new PartitionInfo(topic.Info, replica.Index), "the data directory is stale", replica.Log.CloseReason);
         }
 
         disk.Renew(self.ReplicaDirectory);

@@ -138,9 +138,9 @@ internal sealed class SurvivingLogs
 
     private static RecoveryReport.Types.Partition EntryOf(PartitionId id) => new() { TopicId = id.Topic.Value.ToBytes(), Index = id.Index };
 
-    private static string DamageMessage(LogDamage damage, string path) => damage.IsTransient
-        ? damage.ToString()
-        : $"{damage}. This may be the last copy, so it was not changed. Stop the node, repair {path} or move it out of the data "
+    private static string DamageMessage(CloseReason reason, string path) => reason is not LogDamage
+        ? reason.ToString()
+        : $"{reason}. This may be the last copy, so it was not changed. Stop the node, repair {path} or move it out of the data "
             + "directory (docs/operations/recovery.md), and start the node again";
 
     /// <summary>
@@ -169,7 +169,7 @@ internal sealed class SurvivingLogs
             ?? _directory.CreatePartition(topic?.Name ?? throw new RecoveryException($"the files of {id} are gone"), id.Topic, id.Index);
         identity = ReplicaIdentityStore.Load(_logs.State, id, _self.Id, _self.ReplicaDirectory, BootstrapVoters(id));
         LogOpening opening = _replicaLogs.OpenLastCopy(id, path, topic?.Config ?? Metadata.Defaults.Values.Topic, ref identity);
-        PartitionLog log = opening.Log ?? throw new RecoveryException(DamageMessage(opening.Damage!, path));
+        PartitionLog log = opening.Log ?? throw new RecoveryException(DamageMessage(opening.CloseReason!, path));
         log.MayUseHeadroom = true;
         return log;
     }
@@ -186,7 +186,7 @@ internal sealed class SurvivingLogs
             DeletedBefore = _replicaLogs.Of(log.Id, log.Directory, log.Config).LoadDeletedBefore().Value,
             KnownEpoch = _replicaLogs.StoredEpochOf(log.Id)?.Value ?? 0,
             Unapplied = StoredChosenLog.Find(_logs.State, log.Id),
-            HasVote = identity.HasVotingRights && (sets.IsOnly(_self.Id) || !StoredDoubt.Exists(_logs.State, log.Id, log.Epochs.Last)),
+            HasVote = _replicaLogs.HasFullVote(log.Id, identity, log.Epochs.Last, sets),
             CommitsBeforeFsync = Metadata.Topic(log.Id.Topic)?.Config.Durability == TopicDurability.Memory,
             Voters = { sets.Voters.Select(voter => voter.Value) },
             NextVoters = { sets.Next.Select(voter => voter.Value) },

@@ -22,7 +22,7 @@ internal sealed class CopyServer(ReplicaEnvironment env, IBrokerThreads threads,
     {
         var id = new PartitionId(new TopicId(request.TopicId.ToIdOrEmpty()), request.Index);
         HostedTopics topics = cluster.HostedOrQuarantined;
-        if (!env.Peers.MayParticipate || topics.Find(id) is not { IsMissing: false, RemoteState: null } hosted)
+        if (!env.Peers.MayParticipate || topics.Find(id) is not ((HostedPartition.Open or HostedPartition.Quarantined) and var hosted))
         {
             return null;
         }

@@ -11,9 +11,11 @@ namespace LogBroker.Cluster;
 /// </summary>
 /// <param name="parts">The node.</param>
 /// <param name="replica">The replica.</param>
+/// <param name="damage">The damage that has closed it.</param>
 /// <param name="partition">Its partition.</param>
 /// <param name="others">What the reachable nodes have just reported of their replicas.</param>
-internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replica, PartitionInfo partition, ReportedReplica[] others)
+internal sealed class RepairAttempt(
+    RepairParts parts, QuarantinedReplica replica, LogDamage damage, PartitionInfo partition, ReportedReplica[] others)
 {
     /// <summary>A read error counts as passing for this long, even if another replica could replace the file.</summary>
     private const int ReadErrorMs = 10_000;
@@ -21,14 +23,13 @@ internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replic
     /// <summary>While no copy is found, the segment is read again this often, because the fault may have been a passing one.</summary>
     private const int RereadMs = 30_000;
 
-    private readonly LogDamage _damage = replica.Hosted.Damage!;
     private readonly ClosedLog _log = parts.Logs.Of(partition);
     private readonly NodeId[] _sources = parts.Copies.SourcesAmong(partition, others);
 
     // Loaded once, on the thread of the scans, because the state store may be closed at any other time.
     private Epoch? _storedEpoch;
     private Offset _highWatermark;
-    private LogEpochs _epochs = LogEpochs.None;
+    private RepairWitnesses _witnesses = null!;
 
     private ReplicaEnvironment Env => parts.Env;
 
@@ -38,17 +39,17 @@ internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replic
     public async Task<bool> Run()
     {
         await parts.Files.Run(replica, LoadState);
-        if (await parts.Files.Run(replica, () => _damage.IsUnreadable ? _log.CanRead(_damage.File) : _log.HasDeleted(_damage)))
+        if (await parts.Files.Run(replica, () => damage is UnreadableFile ? _log.CanRead(damage.File) : _log.HasDeleted(damage)))
         {
             return true;
         }
 
-        if (_damage.MissingBefore is { } first && await parts.Files.Run(replica, () => TryStartAt(first)))
+        if (damage is MissingSegments { Before: var first } && await parts.Files.Run(replica, () => TryStartAt(first)))
         {
             return true;
         }
 
-        if (_damage.IsUnreadable && Env.Self.MonotonicMs - replica.SinceMs < ReadErrorMs)
+        if (damage is UnreadableFile && Env.Self.MonotonicMs - replica.SinceMs < ReadErrorMs)
         {
             return false;
         }
@@ -70,26 +71,26 @@ internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replic
             replica.ReadMs = Env.Self.MonotonicMs;
             if (search is null)
             {
-                RepairLog.Repaired(Env.Self.Log, Name, _damage.File, repair.CopiedBatches);
+                RepairLog.Repaired(Env.Self.Log, Name, damage.File, repair.CopiedBatches);
                 return true;
             }
         }
 
         replica.Missing = search.Wanted;
-        return await TryAdoptStart(search) || await TryTruncate(search) || await TryRefetchFromLeaderWithoutCopy(search);
+        return await TryWithoutCopy(search);
     }
 
     private void LoadState()
     {
         _storedEpoch = parts.Logs.StoredEpochOf(replica.Id);
         _highWatermark = HardStateStore.LoadHighWatermark(Env.Logs.State, replica.Id);
-        _epochs = _log.LoadEpochs();
+        _witnesses = new RepairWitnesses(Env, partition, others, _storedEpoch, _log.LoadEpochs());
     }
 
     private Task<CopySearch> Probe(LogPosition wanted) => parts.Copies.Search(replica.Id, wanted, _sources, accepts: _ => true);
 
     private Task<SegmentRepair?> Begin(Offset? truncateAt) =>
-        parts.Files.Run(replica, () => parts.Logs.IsRecoveryDue(partition) ? null : _log.BeginRepair(_damage, _storedEpoch, truncateAt));
+        parts.Files.Run(replica, () => parts.Logs.IsRecoveryDue(partition) ? null : _log.BeginRepair(damage, _storedEpoch, truncateAt));
 
     /// <summary>Returns null once the segment is replaced, or else the search that found no copy.</summary>
     private async Task<CopySearch?> Rewrite(SegmentRepair repair)
@@ -161,36 +162,66 @@ internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replic
         return true;
     }
 
-    /// <summary>R66: a voter has deleted the batch, so the replica deletes it too, and keeps its vote.</summary>
-    private async Task<bool> TryAdoptStart(CopySearch search)
+    /// <summary>Gathers the evidence, and does what <see cref="RepairRule"/> decides.</summary>
+    private async Task<bool> TryWithoutCopy(CopySearch search)
     {
-        CopiesResponse? voter = search.Refusals.Values
-            .Where(response => response.HasVote && response.Start > search.Wanted.Offset.Value && IsOfSameRecovery(response.Epoch))
-            .MaxBy(response => response.Start);
-        return voter is not null && await parts.Files.Run(replica, () => TryAdoptStart(voter, search.Wanted.Offset));
+        Offset batch = search.Wanted.Offset;
+        CopiesResponse? voter = _witnesses.VoterThatDeleted(search);
+        CopiesResponse? leader = _witnesses.LeadersRefusal(search);
+        (Offset start, EpochRow? reset) = voter is null ? default : await parts.Files.Run(replica, () => Compare(voter));
+        var evidence = new RepairEvidence
+        {
+            IsDeletedAndCommitted = start > batch,
+            IsWholeLogDeleted = reset is not null,
+            IsBelowHighWatermark = batch < _highWatermark,
+            CommitsBeforeFsync = partition.Topic.Config.Durability == TopicDurability.Memory,
+            LeaderLacksIt = leader is { LacksBatch: true },
+            LeaderStartsAfterIt = leader?.Start > batch.Value,
+            IsReplaced = _witnesses.HasCommittedAnother(search),
+
+            // A leader may commit without its own disk, so a voter could get the batch between its response and the leader's power cut.
+            AllOtherVotersLackIt = _witnesses.AllOtherVotersLack(search) && _witnesses.AllOtherVotersLack(await Probe(search.Wanted)),
+        };
+        string why = parts.Copies.Explain(partition, search);
+        switch (RepairRule.Decide(evidence))
+        {
+            case RepairAction.AdoptStart:
+                await parts.Files.Run(replica, () => _log.AdoptStart(start, WithProducersOf(voter!)));
+                return true;
+            case RepairAction.Reset:
+                await parts.Files.Run(replica, () => Reset(reset!.Value, WithProducersOf(voter!)));
+                return true;
+            case RepairAction.Truncate:
+                return await TryTruncate(batch) || Wait(why);
+            case RepairAction.Refetch:
+                return await TryRefetch(why);
+            default:
+                return Wait(why);
+        }
     }
 
-    /// <summary>The record before the voter's first batch may have an epoch that this log has, although its start does not.</summary>
-    private bool TryAdoptStart(CopiesResponse voter, Offset damaged)
+    /// <summary>How much of a voter's start this log can adopt, and the voter's first marker if this log ends before that.</summary>
+    private (Offset Start, EpochRow? Reset) Compare(CopiesResponse voter)
     {
-        StateBatch batch = WithProducersOf(voter);
-        if (_log.TryAdoptStart(new LogPosition(new Epoch(voter.StartEpoch), new Offset(voter.Start)), _highWatermark, damaged, batch))
+        Offset start = _log.AdoptableStart(new LogPosition(new Epoch(voter.StartEpoch), new Offset(voter.Start)), _highWatermark);
+        if (EpochRow.TryRead(voter.FirstBatchMarker.Span, out EpochRow first) != BatchFault.None)
         {
-            return true;
+            return (start, null);
         }
 
-        return EpochRow.TryRead(voter.FirstBatchMarker.Span, out EpochRow first) == BatchFault.None
-            && (_log.TryAdoptStart(first.Position, _highWatermark, damaged, batch) || TryReset(first, batch));
+        // The record before the voter's first batch may have an epoch that this log has, although its start does not.
+        start = Offset.Max(start, _log.AdoptableStart(first.Position, _highWatermark));
+        return (start, _log.EndsBefore(first, _highWatermark) ? first : null);
     }
 
-    private bool TryReset(EpochRow start, StateBatch batch)
+    private void Reset(EpochRow start, StateBatch batch)
     {
         if (_storedEpoch < start.Epoch)
         {
             HardStateStore.Put(batch, replica.Id, new HardState(start.Epoch, NodeId.None, default));
         }
 
-        return _log.TryResetTo(start, _highWatermark, batch);
+        _log.ResetTo(start, batch);
     }
 
     /// <summary>The voter's producer snapshot takes the place of the deleted records, unless this replica's own covers them.</summary>
@@ -202,20 +233,9 @@ internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replic
         return hasOwn || voter.ProducerSnapshot.IsEmpty ? batch : batch.Put(key, voter.ProducerSnapshot.ToByteArray());
     }
 
-    /// <summary>R66: the batch was never committed, so the replica keeps its vote.</summary>
-    private async Task<bool> TryTruncate(CopySearch search)
+    private async Task<bool> TryTruncate(Offset offset)
     {
-        Offset offset = search.Wanted.Offset;
-        if (offset < _highWatermark || partition.Topic.Config.Durability == TopicDurability.Memory)
-        {
-            return false;
-        }
-
-        // A leader may commit without its own disk, so a voter could get the batch between its response and the leader's power cut.
-        bool isUncommitted = LeadersRefusal(search) is { LacksBatch: true }
-            || search.Refusals.Values.Any(other => other.LacksBatch && other.HighWatermark > offset.Value && IsOfSameRecovery(other.Epoch))
-            || (AllOtherVotersLack(search) && AllOtherVotersLack(await Probe(search.Wanted)));
-        if (!isUncommitted || await Begin(truncateAt: offset) is not { } repair || await Rewrite(repair) is not null)
+        if (await Begin(truncateAt: offset) is not { } repair || await Rewrite(repair) is not null)
         {
             return false;
         }
@@ -224,64 +244,26 @@ internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replic
         return true;
     }
 
-    /// <summary>False if the voters have changed since the batch, because earlier ones may have committed it.</summary>
-    private bool AllOtherVotersLack(CopySearch search)
-    {
-        EpochRow[] markers = [.. _epochs.Markers.Where(marker => marker.Epoch >= search.Wanted.Epoch)];
-        VoterLists sets = partition.VoterSetsOf(markers.FirstOrDefault().Lists);
-        bool Lacks(NodeId node) =>
-            search.Refusals.GetValueOrDefault(node) is { HasVote: true, LacksBatch: true } response && IsOfSameRecovery(response.Epoch);
-
-        return markers.All(marker => marker.Lists == markers[0].Lists)
-            && !sets.IsOnly(Env.Self.Id)
-            && sets.All.Where(node => node != Env.Self.Id).All(Lacks);
-    }
-
-    /// <summary>The response of the confirmed leader, if that still led the same epoch when it responded.</summary>
-    private CopiesResponse? LeadersRefusal(CopySearch search) =>
-        ConfirmedLeader() is { } leader && search.Refusals.GetValueOrDefault(leader.Node) is { IsLeader: true } response
-            && response.Epoch == leader.State.Epoch ? response : null;
-
-    /// <summary>R66: a leader that has the batch but cannot read it does not count, because the refetch would stop there.</summary>
-    private async Task<bool> TryRefetchFromLeaderWithoutCopy(CopySearch search)
-    {
-        string why = parts.Copies.Explain(partition, search);
-        if (LeadersRefusal(search) is { } refusal && (refusal.LacksBatch || refusal.Start > search.Wanted.Offset.Value))
-        {
-            return await TryRefetch(why);
-        }
-
-        parts.Waits.Begin(replica.Hosted, partition.Name, why);
-        return false;
-    }
-
     /// <summary>R21: gives up the vote and everything from the damage on, once a leader has all committed records.</summary>
     private async Task<bool> TryRefetch(string whyWaiting)
     {
-        if (ConfirmedLeader() is not { } leader)
+        if (_witnesses.ConfirmedLeader is not { } leader)
         {
-            parts.Waits.Begin(replica.Hosted, partition.Name, whyWaiting);
-            return false;
+            return Wait(whyWaiting);
         }
 
         await parts.Files.Run(replica, () =>
         {
-            ControlLog.Healing(Env.Self.Log, Name, _damage.ToString());
+            ControlLog.Healing(Env.Self.Log, Name, damage.ToString());
             parts.Logs.PrepareRefetch(partition, new Offset(leader.State.HighWatermark));
         });
         return true;
     }
 
-    private ReportedReplica? ConfirmedLeader() =>
-        Array.Find(others, other => other.State.IsConfirmedLeader && IsOfSameRecovery(other.State.Epoch));
-
-    /// <summary>False for a replica from before the last recovery, or from one that this node does not know yet (R59).</summary>
-    private bool IsOfSameRecovery(int epoch)
+    private bool Wait(string why)
     {
-        int own = _storedEpoch?.Value ?? 0;
-        int known = Math.Max(own, ReplicaRecovery.RecordedEpochOf(Env.Peers, partition.Topic, partition.Index).Value);
-        int recovered = partition.Topic.LastRecoveryOf(partition.Index)?.Position.Epoch.Value ?? 0;
-        return epoch >= recovered && epoch - known <= RaftCore.EpochJumpMax;
+        parts.Waits.Begin(replica.Hosted, partition.Name, why);
+        return false;
     }
 }
 

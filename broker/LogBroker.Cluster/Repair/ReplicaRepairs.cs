@@ -27,7 +27,7 @@ internal sealed class ReplicaRepairs(
     {
         if (Cluster.Hosted.Find(damaged.Id)?.Replica == damaged)
         {
-            await metadata.Reopen(PartitionOf(damaged.Id), "the replica is damaged", damaged.Log.Damage);
+            await metadata.Reopen(PartitionOf(damaged.Id), "the replica is damaged", damaged.Log.CloseReason);
         }
     });
 
@@ -60,7 +60,8 @@ internal sealed class ReplicaRepairs(
         [
             .. from topic in hosted.Topics
                from partition in topic.Partitions
-               where partition.Damage is not null || (partition.IsMissing && topic.Info.Id == MetadataPartition.TopicId)
+               where partition is HostedPartition.Quarantined
+                   || (partition is HostedPartition.Postponed && topic.Info.Id == MetadataPartition.TopicId)
                orderby topic.Info.Id.Value, partition.Index
                select Of(new PartitionId(topic.Info.Id, partition.Index), partition),
         ];
@@ -109,7 +110,8 @@ internal sealed class ReplicaRepairs(
         var partition = new PartitionInfo(topic, replica.Id.Index);
         try
         {
-            return replica.Hosted.Damage is null || await new RepairAttempt(parts, replica, partition, others).Run();
+            return replica.Hosted is not HostedPartition.Quarantined { Damage: var damage }
+                || await new RepairAttempt(parts, replica, damage, partition, others).Run();
         }
         catch (OperationCanceledException)
         {
@@ -127,7 +129,7 @@ internal sealed class ReplicaRepairs(
         if (parts.Files.IsCurrent(replica))
         {
             PartitionInfo partition = PartitionOf(replica.Id);
-            await metadata.Reopen(partition, "the replica is being repaired", damage: null);
+            await metadata.Reopen(partition, "the replica is being repaired", known: null);
             await hosting.ApplyAssignments(partition);
         }
     }

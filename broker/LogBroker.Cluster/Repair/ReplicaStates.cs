@@ -185,7 +185,7 @@ internal sealed class ReplicaStates(
             HostedTopics topics = cluster.HostedOrQuarantined;
             foreach (PartitionId id in ids)
             {
-                if (topics.Find(id) is { Replica: null, Damage: { } damage })
+                if (topics.Find(id) is HostedPartition.Quarantined { Damage: var damage })
                 {
                     running.Add(ScanOnce(new PartitionInfo(topics.Catalog.Find(id.Topic)!, id.Index), damage));
                 }
@@ -223,7 +223,8 @@ internal sealed class ReplicaStates(
     /// <summary>Null for a partition that is unknown here, or that is about to be opened or closed.</summary>
     private ReplicaState? StateOf(PartitionId id, HashSet<PartitionReplica> confirmed, bool needsPrefix)
     {
-        if (cluster.HostedOrQuarantined.Find(id) is not { IsMissing: false } hosted || hosted.Replica?.Log.Damage is not null)
+        if (cluster.HostedOrQuarantined.Find(id) is not { } hosted
+            || hosted is HostedPartition.Postponed or HostedPartition.Open { CloseReason: not null })
         {
             return null;
         }
@@ -246,11 +247,11 @@ internal sealed class ReplicaStates(
             state.IsConfirmedLeader = confirmed.Contains(replica);
             state.HighWatermark = bounds.HighWatermark.Value;
         }
-        else if (hosted.Damage is { } damage)
+        else if (hosted is HostedPartition.Quarantined { Damage: var damage })
         {
             state.Damage = damage.ToString();
             state.IsRepairing = waits.ReasonOf(hosted) is null;
-            state.Start = damage.MissingBefore?.Value ?? 0;
+            state.Start = (damage as MissingSegments)?.Before.Value ?? 0;
             state.HighWatermark = HardStateStore.LoadHighWatermark(env.Logs.State, id).Value;
             if (needsPrefix && !TryDescribeIntactPrefix(state, damage))
             {

@@ -38,8 +38,8 @@ internal sealed class PartitionLookup(PeerRouter peers, ClusterView cluster, Tic
     {
         BrokerError? error = cluster.Find(name, out HostedPartition? partition);
         return error is null
-            ? !partition!.Replica!.HasLeader && partition.Replica.Log.Damage is null
-            : error.Code == ErrorCode.NotLeader && partition?.RemoteState is null;
+            ? !partition!.Replica!.HasLeader && partition.Replica.Log.CloseReason is null
+            : error.Code == ErrorCode.NotLeader && partition is not HostedPartition.Elsewhere;
     }
 }
 

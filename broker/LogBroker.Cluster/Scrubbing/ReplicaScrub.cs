@@ -28,7 +28,7 @@ internal sealed class ReplicaScrub(ScrubParts parts, PartitionReplica replica, O
     public bool IsDone { get; private set; }
 
     /// <summary>True if it has ended early, because the replica was closed or quarantined.</summary>
-    public bool IsInterrupted => IsDone && (replica.Log.Damage is not null || replica.Log.IsClosed);
+    public bool IsInterrupted => IsDone && (replica.Log.CloseReason is not null || replica.Log.IsClosed);
 
     /// <summary>True if it has ended by quarantining the replica.</summary>
     public bool HasQuarantined { get; private set; }
@@ -48,7 +48,7 @@ internal sealed class ReplicaScrub(ScrubParts parts, PartitionReplica replica, O
             _segment = replica.Log.Scrub(replica.Self.IsStandalone ? Offset.Max(Next, replica.Log.Bounds.LogStart) : Next, until);
         }
 
-        if (_segment is not { } segment || replica.Log.Damage is not null)
+        if (_segment is not { } segment || replica.Log.CloseReason is not null)
         {
             IsDone = true;
             if (!IsInterrupted)
@@ -145,7 +145,7 @@ internal sealed record ScrubParts(IBrokerThreads Threads, LogScans Scans, Cluste
         from topic in Cluster.HostedOrQuarantined.Topics
         where topicName is null || topic.Info.Name == topicName
         from partition in topic.Partitions
-        where partition.RemoteState is null
+        where partition is not HostedPartition.Elsewhere
         orderby topic.Info.Id.Value, partition.Index
         select new PartitionId(topic.Info.Id, partition.Index);
 
@@ -153,5 +153,5 @@ internal sealed record ScrubParts(IBrokerThreads Threads, LogScans Scans, Cluste
 
     /// <summary>Null also for a replica that is about to be closed.</summary>
     public PartitionReplica? UsableReplica(PartitionId id) =>
-        OpenReplica(id) is { Log: { Damage: null, IsClosed: false } } replica ? replica : null;
+        OpenReplica(id) is { Log: { CloseReason: null, IsClosed: false } } replica ? replica : null;
 }

@@ -143,7 +143,7 @@ internal sealed class ScrubCycle
         foreach (ScrubPosition position in _parts.Damage.Positions)
         {
             HostedPartition? hosted = _parts.Cluster.Hosted.Find(position.Partition);
-            if (hosted is not { RemoteState: null } || position.Offset >= hosted.Replica?.Log.Bounds.End)
+            if (hosted is null or HostedPartition.Elsewhere || position.Offset >= hosted.Replica?.Log.Bounds.End)
             {
                 _parts.Damage.RemoveWhere(known => known == position);
             }
@@ -197,7 +197,7 @@ internal sealed class ScrubCycle
 
     private void CompleteIfAllRead()
     {
-        _postponed.RemoveAll(each => _parts.Cluster.HostedOrQuarantined.Find(each.Id) is not { RemoteState: null });
+        _postponed.RemoveAll(each => _parts.Cluster.HostedOrQuarantined.Find(each.Id) is null or HostedPartition.Elsewhere);
         if (_hasReadOthers && _postponed.Count == 0)
         {
             _hasReadOthers = false;

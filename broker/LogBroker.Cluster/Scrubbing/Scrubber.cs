@@ -70,7 +70,7 @@ internal sealed class Scrubber(ScrubParts parts, ReplicaEnvironment env, long pe
             foreach (HostedPartition partition in topic.Partitions)
             {
                 var name = new TopicPartition(topic.Info.Name, partition.Index);
-                if ((partition.Damage ?? partition.Replica?.Log.Damage) is { IsAbandoned: false, IsTailAbandoned: false } damage)
+                if (partition.CloseReason is LogDamage damage)
                 {
                     string detail = waits.ReasonOf(partition) is { } why ? $"{damage}; {why}" : damage.ToString();
                     damaged.Add(new DamagedReplica(name, detail, IsQuarantined: true));
@@ -141,7 +141,7 @@ internal sealed class Scrubber(ScrubParts parts, ReplicaEnvironment env, long pe
             }
 
             next = scrub.Next;
-            wasDamaged |= replica.Log.Damage is not null;
+            wasDamaged |= replica.Log.CloseReason is not null;
             repairedAt = scrub.HasQuarantined ? next : null;
         }
 
@@ -166,7 +166,8 @@ internal sealed class Scrubber(ScrubParts parts, ReplicaEnvironment env, long pe
     /// <summary>Null if the replica is gone, or stays closed.</summary>
     private async Task<PartitionReplica?> UntilOpen(PartitionId id)
     {
-        bool IsBlocked() => parts.Cluster.HostedOrQuarantined.Find(id) is not { RemoteState: null, IsMissing: false } hosted
+        bool IsBlocked() => parts.Cluster.HostedOrQuarantined.Find(id) is not { } hosted
+            || hosted is HostedPartition.Elsewhere or HostedPartition.Postponed
             || env.Self.IsStandalone
             || waits.ReasonOf(hosted) is not null;
 

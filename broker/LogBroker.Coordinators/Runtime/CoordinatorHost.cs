@@ -76,8 +76,7 @@ internal sealed class CoordinatorHost<T>(
             return runtime.Replica.View.Serves ? null : runtime.Redirect(id);
         }
 
-        ReplicaView view = partition.Replica?.AdvertisedView ?? partition.RemoteState?.View
-            ?? ReplicaView.Starting with { Detail = partition.Detail };
+        ReplicaView view = CoordinatorTopic.ViewOf(partition);
         return kind.NotCoordinator(id, new TopicPartition(kind.Topic, partition.Index), view, cluster.ClientAddressOf(view.Leader));
     }
 

@@ -190,7 +190,7 @@ internal sealed class CoordinatorRuntime : IReplicaHook
     private void AdvanceStore(Offset goal)
     {
         _storeGoal = null;
-        if (Stage == CoordinatorStage.Loading || _replica.Log.Damage is not null || _replica.IsStopped)
+        if (Stage == CoordinatorStage.Loading || _replica.Log.CloseReason is not null || _replica.IsStopped)
         {
             return;
         }

@@ -129,11 +129,10 @@ internal sealed class CoordinatorTopic(
             ErrorCode.NotCoordinator, $"the controller has not created {plan.Kind.Topic} in time; try again");
     }
 
-    private ReplicaView LeaderOf(int partition) => Hosted?.Partitions[partition] switch
-    {
-        { Replica: { } replica } => replica.AdvertisedView,
-        { RemoteState: { } elsewhere } => elsewhere.View,
-        { } missing => ReplicaView.Starting with { Detail = missing.Damage?.ToString() ?? missing.Detail },
-        null => ReplicaView.Starting,
-    };
+    /// <summary>The leadership of a coordinator's partition, or why this node cannot open it.</summary>
+    public static ReplicaView ViewOf(HostedPartition partition) => partition is HostedPartition.Open or HostedPartition.Elsewhere
+        ? partition.View!
+        : ReplicaView.Starting with { Detail = $"{partition.CloseReason}" };
+
+    private ReplicaView LeaderOf(int partition) => Hosted is { } hosted ? ViewOf(hosted.Partitions[partition]) : ReplicaView.Starting;
 }

@@ -1,91 +1,7 @@
 using System.Collections.Frozen;
 using LogBroker.Protocol;
-using LogBroker.Storage;
 
 namespace LogBroker.Metadata;
-
-/// <summary>A partition on this node: its replica, or the reason there is none.</summary>
-/// <param name="Index">Its index in the topic.</param>
-/// <param name="Replica">The replica, or null.</param>
-/// <param name="Damage">The damage that quarantined it and keeps it closed, or null.</param>
-/// <param name="Detail">Why there is no replica, in one sentence.</param>
-internal sealed record HostedPartition(int Index, PartitionReplica? Replica, LogDamage? Damage, string Detail)
-{
-    /// <summary>Its location if this node holds no replica of it; otherwise null.</summary>
-    public RemotePartition? RemoteState { get; init; }
-
-    /// <summary>Where clients are sent while this node's replica is quarantined; null if it is the only one.</summary>
-    public RemotePartition? OtherReplicas { get; init; }
-
-    /// <summary>Its leadership as this node knows it, even while its loop is stuck; null if its replica could not be opened.</summary>
-    public ReplicaView? View => Replica?.AdvertisedView ?? (RemoteState ?? OtherReplicas)?.View;
-
-    /// <summary>Its leader as this node knows it, or none.</summary>
-    public NodeId Leader => View?.Leader ?? NodeId.None;
-
-    /// <summary>True if this node should have a replica but could not open it; opening is retried.</summary>
-    public bool IsMissing => Replica is null && Damage is null && RemoteState is null;
-
-    /// <summary>A partition that this node holds no replica of.</summary>
-    public static HostedPartition Remote(PartitionId id, PeerRouter peers, Func<NodeId, string?> clientAddressOf) =>
-        new(id.Index, null, null, "") { RemoteState = new RemotePartition(id, peers, clientAddressOf) };
-
-    public PartitionState State
-    {
-        get
-        {
-            if (Damage is not null || Replica?.Log.Damage is not null)
-            {
-                return PartitionState.Quarantined;
-            }
-
-            bool hasLeader = Replica is { HasLeader: true } || RemoteState?.View.Leader is { Value: > 0 };
-            return hasLeader ? PartitionState.Online : PartitionState.Leaderless;
-        }
-    }
-
-    /// <summary>The error for requests to this partition, or null if it has a local replica.</summary>
-    public BrokerError? Refusal(TopicPartition name) => this switch
-    {
-        { Replica: not null } => null,
-        { RemoteState: { } remote } => remote.NotLeader(name),
-        { Damage: { } damage, OtherReplicas: { } others } => others.Quarantined(name, damage),
-        { Damage: { } damage } => PartitionErrors.Quarantined(name, damage),
-        _ => PartitionErrors.NotLeader(name, ReplicaView.Starting with { Detail = Detail }),
-    };
-
-    public PartitionDescription Describe()
-    {
-        if (RemoteState is not null)
-        {
-            ReplicaView known = RemoteState.View;
-            return new PartitionDescription(Index, known.Leader, known.Epoch, Offset.Zero, Offset.Zero, 0, State, known.Detail);
-        }
-
-        if (Replica is null)
-        {
-            string detail = Damage?.ToString() ?? Detail;
-            return new PartitionDescription(Index, Leader, View?.Epoch ?? Epoch.None, Offset.Zero, Offset.Zero, 0, State, detail);
-        }
-
-        ReplicaView view = Replica.AdvertisedView;
-        LogBounds bounds = Replica.Log.Bounds;
-        return new PartitionDescription(
-            Index,
-            view.Leader,
-            view.Epoch,
-            Replica.Context.Start,
-            bounds.HighWatermark,
-            Replica.Log.SizeBytes,
-            State,
-            Replica.Log.Damage?.ToString() ?? (State == PartitionState.Online ? "" : view.Detail))
-        {
-            LocalStart = bounds.LogStart,
-            ArchivedBytes = Replica.Context.Archive?.Bytes ?? 0,
-            Gaps = Replica.Topic.GapsOf(Index),
-        };
-    }
-}
 
 /// <summary>A topic with its partitions on this node. Immutable.</summary>
 internal sealed record HostedTopic(TopicInfo Info, HostedPartition[] Partitions)
@@ -148,6 +64,12 @@ internal sealed class HostedTopics
 
     public HostedTopics With(IReadOnlyCollection<HostedTopic> topics)
     {
+        foreach (HostedTopic topic in topics)
+        {
+            HostedPartition[] before = Find(topic.Info.Name) is { } old && old.Info.Id == topic.Info.Id ? old.Partitions : [];
+            Invariant.Require(before.Zip(topic.Partitions).All(change => change.First.MayBecome(change.Second)));
+        }
+
         var replaced = topics.Select(t => t.Info.Name).ToHashSet(StringComparer.Ordinal);
         return new HostedTopics(_byName.Values.Where(t => !replaced.Contains(t.Info.Name)).Concat(topics));
     }

@@ -25,7 +25,7 @@ internal sealed class MetadataFollower(
         TopicInfo topic = MetadataPartition.TopicWith(
             self.Settings.MetadataSegmentBytes, self.IsStandalone ? [new FormedVoter(self.Id, self.Directory)] : directory.Meta.FormedWith);
         HostedPartition partition = opener.Open(topic, 0, out _);
-        if (partition.Damage is not null && HasPeers)
+        if (partition is HostedPartition.Quarantined && HasPeers)
         {
             cluster.QuarantinedMetadata = new HostedTopics([new HostedTopic(topic, [partition])]); // its repair calls this again
             return null;
@@ -33,9 +33,9 @@ internal sealed class MetadataFollower(
 
         if (partition.Replica is not { } replica)
         {
-            return partition.IsMissing
-                ? new BrokerError(ErrorCode.DiskFull, partition.Detail)
-                : PartitionErrors.Quarantined(new TopicPartition(MetadataPartition.TopicName, 0), partition.Damage!);
+            return partition is HostedPartition.Quarantined quarantined
+                ? PartitionErrors.Quarantined(new TopicPartition(MetadataPartition.TopicName, 0), quarantined.Damage)
+                : new BrokerError(ErrorCode.DiskFull, $"{partition.CloseReason}");
         }
 
         cluster.QuarantinedMetadata = null;
@@ -48,7 +48,7 @@ internal sealed class MetadataFollower(
                 $"{MetadataPartition.TopicName} is not available: {replica.View.Detail}");
         }
 
-        if (metadata.CatchUp() is { } error && (replica.Log.Damage is null || !HasPeers))
+        if (metadata.CatchUp() is { } error && (replica.Log.CloseReason is null || !HasPeers))
         {
             return error;
         }
@@ -83,7 +83,7 @@ internal sealed class MetadataFollower(
     /// Reopens any replica, as <see cref="TopicHosting.Reopen"/> does. If it is the metadata's, applied records stay applied, because the
     /// refetched log is identical.
     /// </summary>
-    public async Task Reopen(PartitionInfo partition, string why, LogDamage? damage)
+    public async Task Reopen(PartitionInfo partition, string why, CloseReason? known)
     {
         if (cluster.QuarantinedMetadata is not null)
         {
@@ -92,7 +92,7 @@ internal sealed class MetadataFollower(
                 ControlLog.MetadataUnreadable(self.Log, error.Message);
             }
         }
-        else if (await hosting.Reopen(partition, why, damage) is { Replica: { } replica } && partition.IsMetadata)
+        else if (await hosting.Reopen(partition, why, known) is { Replica: { } replica } && partition.IsMetadata)
         {
             cluster.Metadata = cluster.Metadata.With(replica);
             Follow(replica);

@@ -40,7 +40,7 @@ internal sealed class MovedReplicas(
         {
             // A quarantined log cannot show its voter sets, so it waits for its repair.
             if (partition.Topic.Assignments.ContainsKey(partition.Index)
-                && cluster.Hosted.Find(partition) is { RemoteState: null, Damage: null } hosted)
+                && cluster.Hosted.Find(partition) is (HostedPartition.Open or HostedPartition.Postponed) and var hosted)
             {
                 long storedMoveId = _identities.Of(partition).ReassignmentId;
                 long requiredMoveId = HostingRule.RequiredMoveId(partition, self.Id);
@@ -96,7 +96,8 @@ internal sealed class MovedReplicas(
         HostedPartition[] partitions = [.. topic.Partitions];
         foreach (PartitionInfo partition in toDelete)
         {
-            partitions[partition.Index] = HostedPartition.Remote(partition.Id, peers, cluster.ClientAddressOf);
+            var remote = new RemotePartition(partition.Id, peers, cluster.ClientAddressOf);
+            partitions[partition.Index] = new HostedPartition.Elsewhere(partition.Index, remote);
         }
 
         return topic with { Partitions = partitions };

@@ -25,7 +25,7 @@ internal sealed class PartitionOpener(
     public bool IsRecoveryDue(PartitionInfo partition) => _logs.IsRecoveryDue(partition);
 
     /// <summary>Recovers one partition. A full disk postpones it; damage quarantines it.</summary>
-    public HostedPartition Open(TopicInfo topic, int index, out long scannedBytes, LogDamage? damage = null, bool isDirectoryNew = false)
+    public HostedPartition Open(TopicInfo topic, int index, out long scannedBytes, CloseReason? known = null, bool isDirectoryNew = false)
     {
         scannedBytes = 0;
         var name = new TopicPartition(topic.Name, index);
@@ -33,25 +33,24 @@ internal sealed class PartitionOpener(
         var partition = new PartitionInfo(topic, index);
         if (!IsHostedHere(partition))
         {
-            return HostedPartition.Remote(id, env.Peers, env.ClientAddressOf);
+            return new HostedPartition.Elsewhere(index, new RemotePartition(id, env.Peers, env.ClientAddressOf));
         }
 
-        LogOpening opening = OpenLog(partition, damage, isDirectoryNew);
+        LogOpening opening = OpenLog(partition, known, isDirectoryNew);
         scannedBytes = opening.Report.ScannedBytes;
         LogTruncation(name, opening);
-        if (opening.Damage is { IsTransient: true } full)
+        if (opening.CloseReason is ResourceShortage shortage)
         {
-            ControlLog.NotHosted(env.Self.Log, name.ToString(), full.ToString());
-            return new HostedPartition(index, null, null, full.ToString()); // retried until there is free space
+            ControlLog.NotHosted(env.Self.Log, name.ToString(), shortage.ToString());
+            return new HostedPartition.Postponed(index, shortage);
         }
 
         if (opening.Log is not { } log)
         {
-            ControlLog.Quarantined(env.Self.Log, name.ToString(), opening.Damage!.ToString());
-            return new HostedPartition(index, null, opening.Damage, opening.Damage.ToString())
-            {
-                OtherReplicas = partition.Nodes.Count > 1 ? new RemotePartition(id, env.Peers, env.ClientAddressOf) : null,
-            };
+            var damage = (LogDamage)opening.CloseReason!; // an abandoned log has opened
+            ControlLog.Quarantined(env.Self.Log, name.ToString(), damage.ToString());
+            return new HostedPartition.Quarantined(
+                index, damage, partition.Nodes.Count > 1 ? new RemotePartition(id, env.Peers, env.ClientAddressOf) : null);
         }
 
         ReplicaIdentity identity = _identities.Of(partition);
@@ -74,7 +73,7 @@ internal sealed class PartitionOpener(
         }
 
         env.Peers.Add(replica);
-        return new HostedPartition(index, replica, null, "");
+        return new HostedPartition.Open(replica);
     }
 
     /// <summary>Recovers partitions, in parallel if threads are available, and reports progress.</summary>
@@ -124,7 +123,7 @@ internal sealed class PartitionOpener(
         scans.OnProgress = null;
         if (progress is not null)
         {
-            ControlLog.Recovered(env.Self.Log, wanted.Count, bytes, opened.Count(p => p.Damage is not null));
+            ControlLog.Recovered(env.Self.Log, wanted.Count, bytes, opened.Count(p => p is HostedPartition.Quarantined));
         }
 
         return wanted.Zip(opened).ToDictionary(p => p.First.Id, p => p.Second);
@@ -198,7 +197,7 @@ internal sealed class PartitionOpener(
         }
     }
 
-    private LogOpening OpenLog(PartitionInfo partition, LogDamage? known, bool isDirectoryNew)
+    private LogOpening OpenLog(PartitionInfo partition, CloseReason? known, bool isDirectoryNew)
     {
         LogOpening? opening = null;
         try
@@ -225,7 +224,7 @@ internal sealed class PartitionOpener(
         catch (DiskException e)
         {
             opening?.Log?.Dispose();
-            return new LogOpening(null, new LogDamage(e.Path, 0, e.Message) { IsTransient = true }, new RecoveryReport());
+            return new LogOpening(null, new ResourceShortage(e.Path, e.Message), new RecoveryReport());
         }
     }
 

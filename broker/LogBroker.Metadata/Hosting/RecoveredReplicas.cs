@@ -15,19 +15,19 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
     private readonly ReplicaLogs _replicaLogs = new(self, logs, directory);
     private readonly ContinuedLog _continued = new(self, logs);
 
-    /// <summary>Returns null if the replica can be opened now, or else the damage that remains.</summary>
+    /// <summary>Returns null if the replica can be opened now, or else why not.</summary>
     /// <param name="partition">A partition for which <see cref="ReplicaLogs.IsRecoveryDue"/> is true.</param>
-    /// <param name="known">The damage that its last replica found, or null.</param>
-    public LogDamage? Apply(PartitionInfo partition, LogDamage? known)
+    /// <param name="known">The reason for which its last replica was closed, or null.</param>
+    public CloseReason? Apply(PartitionInfo partition, CloseReason? known)
     {
         RecoveredEnd recovery = partition.Topic.LastRecoveryOf(partition.Index)!.Value;
         ClosedLog closed = _replicaLogs.Of(partition);
         LogOpening opening = closed.Open(closed.Options with { OnCorruptEntry = CorruptEntryPolicy.TruncateOnlyLastSegment });
         LogBounds? bounds = opening.Log?.Bounds;
         opening.Log?.Dispose();
-        if (opening.Damage is { IsTransient: true })
+        if (opening.CloseReason is ResourceShortage)
         {
-            return opening.Damage;
+            return opening.CloseReason;
         }
 
         bool isIntact = bounds is not null && known is null;
@@ -48,12 +48,12 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
                 Fence(partition, recovery, keepsLog: true, new StateBatch()); // its plan stays, for the trim in it
             }
 
-            return opening.Damage ?? known;
+            return opening.CloseReason ?? known;
         }
 
         if (end is null)
         {
-            return opening.Damage; // the log may be from before the recovery or from after it
+            return opening.CloseReason; // the log may be from before the recovery or from after it
         }
 
         if (last >= recovery.Position.Epoch)
@@ -74,7 +74,7 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
             && bounds.LogStart == recovery.Source.Start);
 
     /// <summary>Appends the marker that makes this replica the only voter, and keeps what was deleted or aborted so (R63).</summary>
-    private LogDamage? Continue(PartitionInfo partition, RecoveredEnd recovery, ChosenLog chosen, bool isIntact)
+    private CloseReason? Continue(PartitionInfo partition, RecoveredEnd recovery, ChosenLog chosen, bool isIntact)
     {
         _identities.RevokeVotes([partition]);
         ClosedLog closed = _replicaLogs.Of(partition);
@@ -82,7 +82,7 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
         using PartitionLog? log = opening.Log;
         if (log is null)
         {
-            return opening.Damage;
+            return opening.CloseReason;
         }
 
         Epoch epoch = recovery.Position.Epoch;
@@ -100,7 +100,7 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
 
         if (error is not null)
         {
-            return new LogDamage(log.Directory, 0, error.Message) { IsTransient = true };
+            return new ResourceShortage(log.Directory, error.Message);
         }
 
         log.Close();

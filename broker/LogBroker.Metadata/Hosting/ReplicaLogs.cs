@@ -24,18 +24,25 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
     public Epoch? StoredEpochOf(PartitionId id) => HardStateStore.Load(logs.State, id)?.Epoch;
 
     /// <summary>True if a closed replica has voting rights, and is not in doubt (R68).</summary>
-    public bool HasFullVote(PartitionInfo partition) =>
-        _identities.Of(partition).HasVotingRights && !StoredDoubt.Exists(logs.State, partition.Id, Of(partition).LoadEpochs().Last);
+    public bool HasFullVote(PartitionInfo partition)
+    {
+        LogEpochs epochs = Of(partition).LoadEpochs();
+        return HasFullVote(partition.Id, _identities.Of(partition), epochs.Last, partition.VoterSetsOf(epochs.LastVoters));
+    }
+
+    /// <summary>The same for a log that ends in this epoch, with these voter sets.</summary>
+    public bool HasFullVote(PartitionId id, ReplicaIdentity identity, Epoch last, VoterLists sets) =>
+        Votes.IsFull(identity.HasVotingRights, StoredDoubt.Exists(logs.State, id, last), sets.IsOnly(self.Id));
 
     /// <summary>True if the stored epoch does not show that this replica has applied the partition's last recovery (R59).</summary>
     public bool IsRecoveryDue(PartitionInfo partition) => partition.Topic.LastRecoveryOf(partition.Index) is { Source: not null } recovery
         && (StoredEpochOf(partition.Id) ?? Epoch.None) < recovery.Position.Epoch;
 
-    /// <summary>Returns the log, or the damage that quarantines it.</summary>
+    /// <summary>Returns the log, or why it stays closed.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="known">The reason for which its last replica was closed, or null.</param>
     /// <param name="isDirectoryNew">See <see cref="LogOpenOptions.IsDirectoryNew"/>.</param>
-    public LogOpening Open(PartitionInfo partition, LogDamage? known, bool isDirectoryNew)
+    public LogOpening Open(PartitionInfo partition, CloseReason? known, bool isDirectoryNew)
     {
         ClosedLog closed = Of(partition);
         LogOpenOptions options = closed.Options with { IsDirectoryNew = isDirectoryNew };
@@ -47,11 +54,11 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
 
         switch (known)
         {
-            case { IsTailAbandoned: true }:
+            case AbandonedTail:
                 logs.StoreState(
                     new StateBatch().Delete(StateKey.Of(partition.Id, StateKind.HighWatermark)), "high watermark of lost records");
                 break;
-            case { IsAbandoned: true }:
+            case AbandonedLog:
                 _identities.RevokeVotes([partition]);
                 ForgetCommitted(partition.Id);
                 closed.Delete();
@@ -78,7 +85,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
             return new LogOpening(null, new LogDamage(closed.Directory, 0, reason), opening.Report);
         }
 
-        if (opening.Damage is { IsTransient: false, IsUnreadable: false } && IsSoleVoter(partition))
+        if (opening.CloseReason is LogDamage and not UnreadableFile && IsSoleVoter(partition))
         {
             return OpenAsSoleVoter(partition, options, opening);
         }
@@ -102,7 +109,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
         ClosedLog closed = Of(id, path, config);
         string last = LogTail.SegmentsOf(logs.Disk, path).LastOrDefault("");
         LogOpening opening = closed.Open(closed.Options);
-        if (opening.Damage is not { IsTransient: false, IsUnreadable: false } damage || string.CompareOrdinal(damage.File, last) <= 0)
+        if (opening.CloseReason is not LogDamage damage || damage is UnreadableFile || string.CompareOrdinal(damage.File, last) <= 0)
         {
             return opening;
         }
@@ -160,7 +167,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
         {
             StaleLogs.Mark(batch, partition.Id);
         }
-        else if (loss >= TailLoss.Damaged && stored > Epoch.None && sets.Contains(self.Id) && _identities.Of(partition).HasVotingRights)
+        else if (StoredDoubt.CausesDoubt(loss) && stored > Epoch.None && sets.Contains(self.Id) && _identities.Of(partition).HasVotingRights)
         {
             StoredDoubt.Put(batch, partition.Id, stored);
             ControlLog.InDoubt(self.Log, partition.Name.ToString(), log.Bounds.End.Value);
@@ -229,7 +236,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
     /// <summary>No other replica can help. It goes on without its first segments (R57), or without what its journal had (R40).</summary>
     private LogOpening OpenAsSoleVoter(PartitionInfo partition, LogOpenOptions options, LogOpening damaged)
     {
-        if (damaged.Damage!.MissingBefore is not null)
+        if (damaged.CloseReason is MissingSegments)
         {
             return IsUsableWithoutStart(partition) ? Of(partition).Open(options with { RequiresStart = false }) : damaged;
         }

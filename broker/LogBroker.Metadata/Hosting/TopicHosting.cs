@@ -37,8 +37,8 @@ internal sealed class TopicHosting(
     /// <summary>Closes a hosted replica unless it is closed, and opens it again.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="why">What its waiting requests are told.</param>
-    /// <param name="damage">Its known damage, or null.</param>
-    public async Task<HostedPartition> Reopen(PartitionInfo partition, string why, LogDamage? damage)
+    /// <param name="known">The reason for which its log has closed, or null.</param>
+    public async Task<HostedPartition> Reopen(PartitionInfo partition, string why, CloseReason? known)
     {
         await scans.End(partition.Id);
         if (cluster.Hosted.Find(partition)!.Replica is { } current)
@@ -47,7 +47,7 @@ internal sealed class TopicHosting(
             await threads.Until(current.Retire(why));
         }
 
-        HostedPartition opened = opener.Open(partition.Topic, partition.Index, out _, damage);
+        HostedPartition opened = opener.Open(partition.Topic, partition.Index, out _, known);
         if (opened.Replica is { } replica)
         {
             await opener.StartElections([replica]);
@@ -92,9 +92,9 @@ internal sealed class TopicHosting(
         PartitionInfo[] touched = [.. changed.SelectMany(PartitionInfo.AllOf).Where(p => IsTouched(p, hosted) || postponed.Contains(p.Id))];
         foreach (PartitionInfo recovered in touched.Where(opener.IsRecoveryDue))
         {
-            if (hosted.Find(recovered) is { RemoteState: null } current)
+            if (hosted.Find(recovered) is { } current and not HostedPartition.Elsewhere)
             {
-                await Reopen(recovered, "the partition was recovered", current.Damage ?? current.Replica?.Log.Damage);
+                await Reopen(recovered, "the partition was recovered", current is HostedPartition.Postponed ? null : current.CloseReason);
             }
         }
 
@@ -114,7 +114,8 @@ internal sealed class TopicHosting(
         TopicInfo[] changed, PartitionInfo[] touched, IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
         HostedTopics hosted = cluster.Hosted;
-        List<PartitionInfo> closed = [.. touched.Where(p => !p.IsMetadata && hosted.Find(p) is null or { Replica: null, Damage: null })];
+        List<PartitionInfo> closed =
+            [.. touched.Where(p => !p.IsMetadata && hosted.Find(p) is null or HostedPartition.Elsewhere or HostedPartition.Postponed)];
         Dictionary<PartitionId, HostedPartition> opened = await opener.OpenAll(closed, progress, cancellation);
         await opener.StartElections([.. closed.Select(p => opened[p.Id].Replica).OfType<PartitionReplica>()]);
         var topics = new List<HostedTopic>(changed.Length);
@@ -143,12 +144,12 @@ internal sealed class TopicHosting(
 
     private static bool IsChanged(TopicInfo topic, HostedTopics hosted) => hosted.Find(topic.Name) is not { } current
         || !ReferenceEquals(current.Info, topic)
-        || current.Partitions.Any(p => p.IsMissing);
+        || current.Partitions.Any(p => p is HostedPartition.Postponed);
 
     /// <summary>True for a partition that is new here, could not be opened, or has a new target or current assignment.</summary>
     private static bool IsTouched(PartitionInfo partition, HostedTopics hosted) => hosted.Find(partition.Topic.Name) is not { } current
         || partition.Index >= current.Partitions.Length
-        || current.Partitions[partition.Index].IsMissing
+        || current.Partitions[partition.Index] is HostedPartition.Postponed
         || WasReassigned(current.Info, partition.Topic, partition.Index);
 
     private static bool WasReassigned(TopicInfo before, TopicInfo after, int index) =>

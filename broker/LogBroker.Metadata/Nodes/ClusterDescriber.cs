@@ -55,7 +55,7 @@ internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, Peer
                 ClockOffsetMs = self.ClockOffsetMs,
                 HasClockMajority = self.Clock.Estimate.Basis == ClockBasis.Agreed,
                 ClockSpreadMs = self.Clock.Estimate.SpreadMs,
-                MetadataDamage = cluster.QuarantinedMetadata?.Find(MetadataPartition.PartitionId)?.Detail,
+                MetadataDamage = cluster.QuarantinedMetadata?.Find(MetadataPartition.PartitionId)?.CloseReason?.ToString(),
             };
         }
     }

@@ -28,7 +28,7 @@ internal sealed class TopicLocator(LocalNode self, PeerRouter peers, ClusterView
     private PartitionLocation LocationOf(TopicInfo topic, HostedPartition partition)
     {
         LedBy leadership = peers.Liveness?.LeaderOf(new PartitionId(topic.Id, partition.Index)) ?? default;
-        if (partition.Replica is not { Log.Damage: null } replica)
+        if (partition.Replica is not { Log.CloseReason: null } replica)
         {
             return LocationOf(topic, partition.Index, leadership, isReported: true);
         }

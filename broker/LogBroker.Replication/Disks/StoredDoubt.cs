@@ -16,11 +16,11 @@ internal static class StoredDoubt
         state.Get(KeyOf(partition)) is { Length: sizeof(int) } value ? new Epoch(BinaryPrimitives.ReadInt32BigEndian(value)) : Epoch.None;
 
     /// <summary>True if a closed replica whose log ends in this epoch is in doubt, or will be when it is opened.</summary>
-    public static bool Exists(IStateStore state, PartitionId partition, Epoch lastEpoch)
-    {
-        Epoch inDoubt = Load(state, partition);
-        return (inDoubt > Epoch.None && inDoubt >= lastEpoch) || StoredTailLoss.Load(state, partition) >= TailLoss.Damaged;
-    }
+    public static bool Exists(IStateStore state, PartitionId partition, Epoch lastEpoch) =>
+        Votes.IsInDoubt(Load(state, partition), lastEpoch) || CausesDoubt(StoredTailLoss.Load(state, partition));
+
+    /// <summary>True if a voter that opens after this loss may lack entries that it acknowledged.</summary>
+    public static bool CausesDoubt(TailLoss loss) => loss >= TailLoss.Damaged;
 
     /// <summary>Adds the doubt, and the move to the next epoch, to a batch that has to be written synced.</summary>
     public static void Put(StateBatch batch, PartitionId partition, Epoch current)

@@ -37,7 +37,7 @@ internal static class LogReplayer
             using SliceMemory batches = slice.Open();
             return slice.Length > 0 && apply(batches.Bytes, from, slice.NextOffset) is { } error ? error : slice.Length;
         }
-        catch (DiskReadException) when (log.Damage is not null)
+        catch (DiskReadException) when (log.CloseReason is not null)
         {
             // The slice has quarantined the log, which the next read reports.
             return Step(log, from, limit, apply);

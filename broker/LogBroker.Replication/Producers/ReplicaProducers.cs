@@ -209,7 +209,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     {
         LogBounds bounds = replica.Log.Bounds;
         Offset? covered = hasServed ? bounds.End : _upTo;
-        if (covered is { } upTo && replica.Log.Damage is null && bounds.Flushed >= upTo && bounds.HighWatermark >= upTo)
+        if (covered is { } upTo && replica.Log.CloseReason is null && bounds.Flushed >= upTo && bounds.HighWatermark >= upTo)
         {
             Store(ProducerSnapshot.Write(_table, upTo, replica.Self.MonotonicMs), upTo);
         }

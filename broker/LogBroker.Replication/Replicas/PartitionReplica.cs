@@ -148,7 +148,7 @@ internal sealed class PartitionReplica
     public bool HasVotingRights => Core.HasVotingRights;
 
     /// <summary>True if it has voting rights, and is not in doubt (R68). Any thread; may be slightly stale.</summary>
-    public bool HasFullVote => Core.HasVotingRights && !Core.IsInDoubt;
+    public bool HasFullVote => Votes.IsFull(Core.HasVotingRights, Core.IsInDoubt, VoterConfig.IsOnly(Self.Id));
 
     /// <summary>Schedules this replica's polls. Any thread.</summary>
     public ReplicaScheduler Scheduler => _replica.Scheduler;
@@ -356,7 +356,7 @@ internal sealed class PartitionReplica
                 Outbox.Send(Core.TakeReady().Messages);
                 _acks.FailAll(why);
                 Stop(why);
-                if (reason is not null && Log.Damage is { IsTransient: false, IsAbandoned: false, IsTailAbandoned: false })
+                if (reason is not null && Log.CloseReason is LogDamage)
                 {
                     Log.CloseForRepair();
                 }
@@ -464,7 +464,7 @@ internal sealed class PartitionReplica
         while (Inbox.TryTakeMessage(out InboundMessage inbound))
         {
             BatchBuffer? received = inbound.Message.Received;
-            if (!IsStopped && Log.Damage is null)
+            if (!IsStopped && Log.CloseReason is null)
             {
                 var sender = new RaftSender(inbound.From.Node, inbound.Message.Directory);
                 if (inbound.Message.Message is not FetchResult result)
@@ -518,7 +518,7 @@ internal sealed class PartitionReplica
                 _appender.ReopenAfterDataLoss(isWhole: Log.Bounds.HighWatermark <= Log.BoundariesAround(Log.Bounds.LogStart).After);
             }
 
-            if (ready.StoreVotingRights && Log.Damage is not { IsAbandoned: true })
+            if (ready.StoreVotingRights && Log.CloseReason is not AbandonedLog)
             {
                 _vote.StoreReadmission();
             }

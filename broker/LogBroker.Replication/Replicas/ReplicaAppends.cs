@@ -329,7 +329,7 @@ internal sealed class ReplicaAppends(
                 : PartitionErrors.ShuttingDown(replica.Name);
         }
 
-        if (replica.Log.Damage is not null)
+        if (replica.Log.CloseReason is not null)
         {
             return replica.Quarantined();
         }

@@ -124,7 +124,7 @@ internal sealed class ReplicaContext(
     }
 
     /// <summary>True while the replica is running and its log is not damaged.</summary>
-    public bool IsHealthy => Lifecycle == ReplicaLifecycle.Running && log.Damage is null;
+    public bool IsHealthy => Lifecycle == ReplicaLifecycle.Running && log.CloseReason is null;
 
     /// <summary>True if the replica is stopping because its topic was deleted.</summary>
     public bool IsTopicDeleted { get; set; }
@@ -196,7 +196,7 @@ internal sealed class ReplicaContext(
     /// <param name="requested">The leader epoch that the caller expects, or none.</param>
     public BrokerError? CheckServesAsLeader(ReplicaView view, Epoch requested)
     {
-        if (log.Damage is not null)
+        if (log.CloseReason is not null)
         {
             return Quarantined();
         }
@@ -211,7 +211,7 @@ internal sealed class ReplicaContext(
     public BrokerError? CheckReadable(ReplicaView view, Epoch requested, bool allowsFollower)
     {
         bool mayRead = view.Serves || view.Leader == env.Self.Id || (allowsFollower && Lifecycle == ReplicaLifecycle.Running);
-        return !mayRead || log.Damage is not null
+        return !mayRead || log.CloseReason is not null
             ? CheckServesAsLeader(view, requested)
             : PartitionErrors.CheckEpoch(Name, requested, view);
     }
@@ -223,7 +223,7 @@ internal sealed class ReplicaContext(
     {
         if (Voters.All(voter => voter == Self.Id))
         {
-            return PartitionErrors.Quarantined(Name, log.Damage!);
+            return PartitionErrors.Quarantined(Name, log.CloseReason!);
         }
 
         ReplicaView view = View;
@@ -232,7 +232,7 @@ internal sealed class ReplicaContext(
             view = view with { Leader = NodeId.None }; // it is about to step down
         }
 
-        return PartitionErrors.QuarantinedWithPeers(Name, log.Damage!, view, env.ClientAddressOf(view.Leader));
+        return PartitionErrors.QuarantinedWithPeers(Name, log.CloseReason!, view, env.ClientAddressOf(view.Leader));
     }
 
     /// <summary>The error that a client gets for one that the log has returned.</summary>

@@ -96,7 +96,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     public void AdoptReportedStart(bool maySync)
     {
         Offset reported = HighestReportedStart;
-        if (reported <= replica.Core.LogStart || replica.Log.Damage is not null)
+        if (reported <= replica.Core.LogStart || replica.Log.CloseReason is not null)
         {
             return;
         }

@@ -32,14 +32,14 @@ internal static class PartitionErrors
     public static BrokerError Downloading(TopicPartition partition) => Named(
         partition, ErrorCode.OffsetNotAvailable, $"the archive has not delivered the records of partition {partition} yet; try again");
 
-    public static BrokerError Quarantined(TopicPartition partition, LogDamage damage) => With(
-        Named(partition, ErrorCode.PartitionQuarantined, $"partition {partition} is quarantined: {damage}"),
-        ("file", damage.File),
-        ("byte", damage.Position.ToString(CultureInfo.InvariantCulture)));
+    public static BrokerError Quarantined(TopicPartition partition, CloseReason reason) => With(
+        Named(partition, ErrorCode.PartitionQuarantined, $"partition {partition} is quarantined: {reason}"),
+        ("file", reason.File),
+        ("byte", ((reason as LogDamage)?.Position ?? 0).ToString(CultureInfo.InvariantCulture)));
 
     /// <summary>Uses the code NotLeader, so that a client waits for the next leader, and continues there.</summary>
-    public static BrokerError QuarantinedWithPeers(TopicPartition partition, LogDamage damage, ReplicaView view, string? address) =>
-        NotLeader(partition, view with { Detail = $"its replica is quarantined: {damage}" }, address);
+    public static BrokerError QuarantinedWithPeers(TopicPartition partition, CloseReason reason, ReplicaView view, string? address) =>
+        NotLeader(partition, view with { Detail = $"its replica is quarantined: {reason}" }, address);
 
     public static BrokerError Unknown(TopicPartition partition, bool isTopicKnown) => Named(
         partition,

@@ -127,7 +127,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
 
     public void Maintain()
     {
-        if (_participants.MayHaveTransactions && _replica.Log.Damage is null)
+        if (_participants.MayHaveTransactions && _replica.Log.CloseReason is null)
         {
             _isStoreDue = !_index.TryStore();
             Publish();

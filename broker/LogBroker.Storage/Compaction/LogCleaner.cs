@@ -45,7 +45,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
         }
         catch (DiskReadException e)
         {
-            plan.Log.ReportDamage(LogDamage.Unreadable(e.Path, e));
+            plan.Log.ReportDamage(new UnreadableFile(e.Path, e));
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
         {

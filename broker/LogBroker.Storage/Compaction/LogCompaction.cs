@@ -23,7 +23,7 @@ internal sealed class LogCompaction(
     public DirtyStats Measure(long nowMs)
     {
         log.RequireUsable();
-        if (log.Damage is not null || !log.Config.IsCompacted || log.Map.Tail is null)
+        if (log.CloseReason is not null || !log.Config.IsCompacted || log.Map.Tail is null)
         {
             return default;
         }
@@ -66,7 +66,7 @@ internal sealed class LogCompaction(
         PartitionLog owner, long nowMs, long latestMs, KeptBatches kept, Offset? tombstonesStayFrom, ITransactionOutcomes? transactions)
     {
         log.RequireUsable();
-        if (log.Damage is not null || !log.Config.IsCompacted || log.Map.Tail is null)
+        if (log.CloseReason is not null || !log.Config.IsCompacted || log.Map.Tail is null)
         {
             return null;
         }
@@ -102,7 +102,7 @@ internal sealed class LogCompaction(
     /// </summary>
     public bool Finish(CompactionResult result)
     {
-        if (log.IsClosedOrFailed || log.Damage is not null)
+        if (log.IsClosedOrFailed || log.CloseReason is not null)
         {
             LogCleaner.Discard(result.Log, result.Replacements);
             return false;

@@ -366,7 +366,7 @@ public sealed partial class DataDirectory : IDisposable
         _disk,
         Path,
         from log in logs
-        where log.Damage is null
+        where log.CloseReason is null
         select new StoppedLog(log.Directory[(Path.Length + 1)..], log.Bounds.LogStart, log.Bounds.Appended, log.SegmentCount > 0));
 
     /// <summary>Releases the lock.</summary>

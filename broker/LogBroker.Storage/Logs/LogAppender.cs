@@ -23,7 +23,7 @@ internal sealed class LogAppender(
         log.RequireUsable();
         Invariant.Require(epoch == log.Epochs.Last && epoch > Epoch.None);
         Offset first = log.Bounds.End;
-        if (log.Damage is { } damage)
+        if (log.CloseReason is { } damage)
         {
             return new AppendOutcome(0, first, LogErrors.Quarantined(damage));
         }
@@ -49,9 +49,9 @@ internal sealed class LogAppender(
     {
         log.RequireUsable();
         Invariant.Require(epoch > log.Epochs.Last);
-        if (log.Damage is { } damage)
+        if (log.CloseReason is { } reason)
         {
-            return LogErrors.Quarantined(damage);
+            return LogErrors.Quarantined(reason);
         }
 
         var marker = new EpochRow(epoch, log.Bounds.End) { Lists = lists };

@@ -12,9 +12,9 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
     {
         while (true)
         {
-            if (log.Damage is { } damage)
+            if (log.CloseReason is { } reason)
             {
-                return LogErrors.Quarantined(damage);
+                return LogErrors.Quarantined(reason);
             }
 
             LogBounds bounds = log.Bounds;
@@ -64,9 +64,9 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
     {
         while (true)
         {
-            if (log.Damage is { } damage)
+            if (log.CloseReason is { } reason)
             {
-                return LogErrors.Quarantined(damage);
+                return LogErrors.Quarantined(reason);
             }
 
             LogBounds bounds = log.Bounds;
@@ -102,7 +102,7 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
     public (Offset Before, Offset After) BoundariesAround(Offset offset)
     {
         int at = log.Map.IndexOf(offset);
-        if (at < 0 || offset >= log.Bounds.End || log.Damage is not null)
+        if (at < 0 || offset >= log.Bounds.End || log.CloseReason is not null)
         {
             return (offset, offset);
         }
@@ -200,7 +200,7 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
         }
         catch (DiskReadException e)
         {
-            return QuarantineUnlessChanged(segment, logStart, LogDamage.Unreadable(segment.Path, e));
+            return QuarantineUnlessChanged(segment, logStart, new UnreadableFile(segment.Path, e));
         }
         catch (DiskBusyException e)
         {

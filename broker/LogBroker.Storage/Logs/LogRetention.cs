@@ -40,7 +40,7 @@ internal sealed class LogRetention(
     {
         log.RequireUsable();
         Offset start = log.Bounds.LogStart;
-        if (log.Damage is null && log.Map.Tail is not null && start == log.Bounds.End)
+        if (log.CloseReason is null && log.Map.Tail is not null && start == log.Bounds.End)
         {
             _ = roller.TryRollIdle();
         }
@@ -72,7 +72,7 @@ internal sealed class LogRetention(
     public Offset RetentionStart(long nowMs, long retentionMs, long retentionBytes, Offset limit)
     {
         log.RequireUsable();
-        if (log.Damage is not null || log.Map.Tail is null)
+        if (log.CloseReason is not null || log.Map.Tail is null)
         {
             return log.Bounds.LogStart;
         }

@@ -37,13 +37,13 @@ internal sealed class LogTruncator(
             }
             catch (DiskReadException e)
             {
-                _ = log.Quarantine(LogDamage.Unreadable(e.Path, e));
+                _ = log.Quarantine(new UnreadableFile(e.Path, e));
                 return false;
             }
 
             if (newEnd.Offset < bounds.HighWatermark && log.Config.Durability == TopicDurability.Memory)
             {
-                log.Abandon(isWhole: true); // a compacted batch spans the records that other replicas lost
+                log.Suspend(new AbandonedLog(log.Directory)); // a compacted batch spans the records that other replicas lost
                 return false;
             }
 
@@ -52,7 +52,7 @@ internal sealed class LogTruncator(
             bool mayCutServed = MayHaveServed(newEnd.Offset);
             if (mayCutServed && !log.Env.Space.FitsInHeadroom(position))
             {
-                log.Suspend(new LogDamage(target.Path, position, $"a truncation needs {position} bytes of free disk space"));
+                log.Suspend(new ResourceShortage(target.Path, $"a truncation needs {position} bytes of free disk space"));
                 return false;
             }
 

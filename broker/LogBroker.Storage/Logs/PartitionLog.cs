@@ -8,8 +8,8 @@ namespace LogBroker.Storage;
 /// </summary>
 /// <remarks>
 /// Used by one thread at a time, the writer. Any thread may use <see cref="Bounds"/>, <see cref="Epochs"/>, <see cref="Read"/>,
-/// <see cref="FindTimestamp"/>, <see cref="Damage"/>, <see cref="SizeBytes"/> and the flush lanes' members. Readers work on published
-/// snapshots and never involve the writer.
+/// <see cref="FindTimestamp"/>, <see cref="CloseReason"/>, <see cref="SizeBytes"/> and the flush lanes' members. Readers work on
+/// published snapshots and never involve the writer.
 /// Failure policy: a full disk or a system limit is returned as an error and leaves the log unchanged. Any other failed write, and any
 /// failed sync, ends the process (<see cref="IFatalFailure"/>) without a retry. Damage found by a read quarantines the partition: it
 /// refuses reads and appends until it is reopened.
@@ -65,8 +65,8 @@ public sealed class PartitionLog : IDisposable
     /// <summary>The epoch markers as last published. Any thread.</summary>
     public LogEpochs Epochs => _log.Epochs;
 
-    /// <summary>The damage that quarantined the partition, or null. Any thread.</summary>
-    public LogDamage? Damage => _log.Damage;
+    /// <summary>Why the log refuses reads and writes, or null. Any thread.</summary>
+    public CloseReason? CloseReason => _log.CloseReason;
 
     /// <summary>True once the log was closed. Any thread.</summary>
     public bool IsClosed => _log.IsClosed;
@@ -322,7 +322,7 @@ public sealed class PartitionLog : IDisposable
     /// Abandons the log, because the other replicas have lost or deleted part of it. It refuses reads and writes as if it
     /// were damaged. It is then reopened without its high watermark, or replaced by an empty one.
     /// </summary>
-    public void Abandon(bool isWhole) => _log.Abandon(isWhole);
+    public void Abandon(bool isWhole) => _log.Suspend(isWhole ? new AbandonedLog(Directory) : new AbandonedTail(Directory));
 
     /// <summary>
     /// Advances the log start (R26), at most to what is both committed and durable. The new start is durable before files are deleted, as
@@ -397,7 +397,7 @@ public sealed class PartitionLog : IDisposable
 
         lock (_log.FlushGate)
         {
-            if (Damage is null)
+            if (CloseReason is null)
             {
                 _log.RunOrExit("close", () => CloseCleanly(syncState));
             }

@@ -15,7 +15,7 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
     private LogBounds _bounds = recovered.Bounds;
     private LogEpochs _epochs = recovered.Epochs;
     private SegmentMap _map = recovered.Map;
-    private LogDamage? _damage;
+    private CloseReason? _closeReason;
     private bool _isClosed;
     private bool _hasFailed;
 
@@ -40,7 +40,7 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
     public SegmentMap Map => Volatile.Read(ref _map);
 
     /// <summary>The damage that quarantined the partition, or null.</summary>
-    public LogDamage? Damage => Volatile.Read(ref _damage);
+    public CloseReason? CloseReason => Volatile.Read(ref _closeReason);
 
     public bool IsClosed => Volatile.Read(ref _isClosed);
 
@@ -93,28 +93,17 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
     /// <summary>Quarantines the partition, unless it is already. Any thread.</summary>
     public BrokerError Quarantine(LogDamage damage)
     {
-        if (Interlocked.CompareExchange(ref _damage, damage, null) is null)
+        if (Interlocked.CompareExchange(ref _closeReason, damage, null) is null)
         {
             Env.Metrics.CorruptBatches.Add(1);
             StorageLog.Quarantined(Env.Log, Id, damage.File, damage.Position, damage.Reason);
         }
 
-        return LogErrors.Quarantined(_damage);
-    }
-
-    /// <summary>As <see cref="PartitionLog.Abandon"/>.</summary>
-    public void Abandon(bool isWhole)
-    {
-        var reason = new LogDamage(Directory, 0, "the other replicas no longer have all that it holds")
-        {
-            IsAbandoned = isWhole,
-            IsTailAbandoned = !isWhole,
-        };
-        _ = Interlocked.CompareExchange(ref _damage, reason, null);
+        return LogErrors.Quarantined(_closeReason);
     }
 
     /// <summary>Makes the log unusable, though nothing is damaged. Its owner closes it, and opens it again later.</summary>
-    public void Suspend(LogDamage reason) => _ = Interlocked.CompareExchange(ref _damage, reason with { IsTransient = true }, null);
+    public void Suspend(CloseReason reason) => _ = Interlocked.CompareExchange(ref _closeReason, reason, null);
 
     /// <summary>Ends a segment's need for the journal. Call it before the file is shortened, replaced, deleted or closed.</summary>
     public void ReleaseFromJournal(Segment segment) => Env.Journal?.Release(segment.File);

@@ -17,7 +17,7 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
     public ReplicationOutcome Append(Memory<byte> entries, Epoch epochMax, AppendTime now, long? sinceMs, Offset committed)
     {
         log.RequireUsable();
-        if (log.Damage is { } damage)
+        if (log.CloseReason is { } damage)
         {
             return new ReplicationOutcome(log.Bounds.Appended, LogErrors.Quarantined(damage));
         }

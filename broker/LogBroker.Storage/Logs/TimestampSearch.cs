@@ -14,9 +14,9 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
     {
         while (!log.IsClosed)
         {
-            if (log.Damage is { } damage)
+            if (log.CloseReason is { } reason)
             {
-                return LogErrors.Quarantined(damage);
+                return LogErrors.Quarantined(reason);
             }
 
             if (TryFind(timestampMs, limit) is { } found)
@@ -109,7 +109,7 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
             }
             catch (DiskReadException e)
             {
-                return log.Quarantine(LogDamage.Unreadable(segment.Path, e));
+                return log.Quarantine(new UnreadableFile(segment.Path, e));
             }
             catch (DiskBusyException e)
             {

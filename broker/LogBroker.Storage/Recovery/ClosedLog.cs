@@ -56,52 +56,43 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
         return new CopySource(env, id, directory, checkpoint?.Epochs ?? LogEpochs.None, end, segments: null).Read(wanted);
     }
 
-    /// <summary>
-    /// Adopts another replica's log start, as far as this log is known to have the same records, if that passes a damaged offset (R26).
-    /// </summary>
+    /// <summary>As much of another replica's log start as this log is known to have the same records for (R26). Only reads.</summary>
     /// <param name="theirs">That start.</param>
     /// <param name="highWatermark">The stored high watermark of this replica.</param>
-    /// <param name="damaged">The offset.</param>
-    /// <param name="batch">Further changes of the state store, which are made in the same step.</param>
-    public bool TryAdoptStart(LogPosition theirs, Offset highWatermark, Offset damaged, StateBatch batch)
+    public Offset AdoptableStart(LogPosition theirs, Offset highWatermark)
     {
         if (RecoveryCheckpoint.Load(env.State, id) is not { } checkpoint)
         {
-            return false;
+            return Offset.Zero;
         }
 
         Offset end = checkpoint.Position.Offset;
         Offset committed = Offset.Max(checkpoint.Epochs.EndOf(theirs.Epoch, end) ?? Offset.Zero, Offset.Min(highWatermark, end));
-        Offset start = Offset.Min(theirs.Offset, committed);
-        if (start <= damaged)
-        {
-            return false;
-        }
+        return Offset.Min(theirs.Offset, committed);
+    }
 
-        StoredLogStart.Put(batch, id, checkpoint.Epochs.RepeatedMarkerAt(start));
+    /// <summary>Stores an <see cref="AdoptableStart"/>, together with further changes of the state store.</summary>
+    public void AdoptStart(Offset start, StateBatch batch)
+    {
+        StoredLogStart.Put(batch, id, LoadEpochs().RepeatedMarkerAt(start));
         env.StoreState(batch, "log start of a damaged partition");
-        return true;
     }
 
     /// <summary>
-    /// Empties the log at its next opening, and restarts it at another replica's log start, if that is in a later epoch than every marker
-    /// that this replica has acknowledged (R26). Each of its records is then deleted there, or was never committed.
+    /// True if another replica's log start is in a later epoch than every marker that this replica has acknowledged (R26). Each of its
+    /// records is then deleted there, or was never committed. Only reads.
     /// </summary>
     /// <param name="theirs">The epoch marker that is repeated before its first batch.</param>
     /// <param name="highWatermark">The stored high watermark of this replica.</param>
-    /// <param name="batch">Further changes of the state store, which are made in the same step.</param>
-    public bool TryResetTo(EpochRow theirs, Offset highWatermark, StateBatch batch)
-    {
-        bool isLater = RecoveryCheckpoint.Load(env.State, id)?.Position.Epoch < theirs.Epoch;
-        if (!isLater || theirs.Start < highWatermark || config.Durability == TopicDurability.Memory)
-        {
-            return false;
-        }
+    public bool EndsBefore(EpochRow theirs, Offset highWatermark) =>
+        RecoveryCheckpoint.Load(env.State, id)?.Position.Epoch < theirs.Epoch && theirs.Start >= highWatermark;
 
+    /// <summary>Empties the log at its next opening, and restarts it at a start that it <see cref="EndsBefore"/>.</summary>
+    public void ResetTo(EpochRow theirs, StateBatch batch)
+    {
         RecoveryCheckpoint.Clear(batch, id);
         StoredLogStart.BeginReset(batch, id, theirs);
         env.StoreState(batch, "reset of a damaged partition");
-        return true;
     }
 
     /// <summary>Reads the last segment; null if that fails.</summary>
@@ -192,7 +183,7 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
         while (true)
         {
             LogOpening opening = Open(Options with { IsDamageKnown = true });
-            if (opening.Damage is not { IsTransient: false } damage || SegmentOf(damage) is not { } damaged || !TrySetAsideFrom(damaged))
+            if (opening.CloseReason is not LogDamage damage || SegmentOf(damage) is not { } damaged || !TrySetAsideFrom(damaged))
             {
                 return opening;
             }
@@ -215,7 +206,7 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
         {
             log.Close();
         }
-        else if (opening.Damage is { IsUnreadable: true } damage && SegmentOf(damage) is { } unreadable && unreadable > ListBases().Min())
+        else if (opening.CloseReason is UnreadableFile file && SegmentOf(file) is { } unreadable && unreadable > ListBases().Min())
         {
             foreach (Offset baseOffset in ListBases().Where(baseOffset => baseOffset >= unreadable).Reverse())
             {
@@ -224,7 +215,7 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
 
             env.Disk.SyncDirectory(directory);
         }
-        else if (!opening.Damage!.IsTransient)
+        else if (opening.CloseReason is LogDamage)
         {
             Delete();
         }

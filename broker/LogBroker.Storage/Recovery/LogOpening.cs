@@ -36,11 +36,11 @@ public enum CorruptEntryPolicy
     Report,
 }
 
-/// <summary>An opened log, or the damage that quarantines its partition. With damage, nothing was changed on disk.</summary>
+/// <summary>An opened log, or why it stays closed. With damage, nothing was changed on disk.</summary>
 /// <param name="Log">The log, or null.</param>
-/// <param name="Damage">The damage, or null.</param>
+/// <param name="CloseReason">Why there is no log, or null.</param>
 /// <param name="Report">What recovery did.</param>
-public sealed record LogOpening(PartitionLog? Log, LogDamage? Damage, RecoveryReport Report);
+public sealed record LogOpening(PartitionLog? Log, CloseReason? CloseReason, RecoveryReport Report);
 
 /// <summary>The findings and actions of one partition's recovery.</summary>
 public sealed record RecoveryReport

@@ -51,15 +51,15 @@ internal sealed class LogRecovery
         catch (DiskException e) when (e is DiskBusyException or DiskReadException { Errno: LinuxErrno.Emfile or LinuxErrno.Enfile })
         {
             // The listing of a directory reports every failure as one of a read.
-            return Quarantined(new LogDamage(e.Path, 0, $"the process is at a limit: {e.Message}") { IsTransient = true });
+            return Closed(new ResourceShortage(e.Path, $"the process is at a limit: {e.Message}"));
         }
         catch (DiskReadException e)
         {
-            return Quarantined(LogDamage.Unreadable(e.Path, e));
+            return Quarantined(new UnreadableFile(e.Path, e));
         }
         catch (DiskFullException e)
         {
-            return Quarantined(new LogDamage(e.Path, 0, $"not enough disk space to repair it: {e.Message}") { IsTransient = true });
+            return Closed(new ResourceShortage(e.Path, $"not enough disk space to repair it: {e.Message}"));
         }
         catch (DiskFailedException e)
         {
@@ -205,10 +205,15 @@ internal sealed class LogRecovery
 
     private LogOpening Quarantined(LogDamage damage)
     {
-        CloseSegments();
         _log.Env.Metrics.CorruptBatches.Add(1);
         StorageLog.Quarantined(_log.Env.Log, _log.Id, damage.File, damage.Position, damage.Reason);
-        return new LogOpening(null, damage, Report());
+        return Closed(damage);
+    }
+
+    private LogOpening Closed(CloseReason reason)
+    {
+        CloseSegments();
+        return new LogOpening(null, reason, Report());
     }
 
     private RecoveryReport Report() => new()

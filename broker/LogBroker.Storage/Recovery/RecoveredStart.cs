@@ -56,8 +56,7 @@ internal sealed class RecoveredStart(RecoveringLog log, bool requiresStart)
     {
         if (requiresStart)
         {
-            string reason = $"the segments from the log start {log.Start.Offset} up to offset {first} are missing";
-            throw new LogDamageException(new LogDamage(log.Directory, 0, reason) { MissingBefore = first });
+            throw new LogDamageException(new MissingSegments(log.Directory, log.Start.Offset, first));
         }
 
         StorageLog.StartMissing(log.Env.Log, log.Directory, log.Start.Offset.Value, first.Value);

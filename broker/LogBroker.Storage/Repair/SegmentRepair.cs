@@ -108,11 +108,11 @@ public sealed class SegmentRepair : SegmentCheck
         }
 
         Offset start = StoredLogStart.Load(log.Env.State, log.Id)?.Start ?? Offset.Zero;
-        Offset? damaged = damage.MissingBefore is null
+        Offset? damaged = damage is not MissingSegments
             ? SegmentName.TryParse(Path.GetFileName(damage.File), SegmentName.Log)
             : checkpoint.Segments.Select(info => info.Base).Where(known => known <= start).Append(firstMarker.Start).Max();
         if (damaged is not { } baseOffset || baseOffset < firstMarker.Start || start > checkpoint.Position.Offset
-            || (damage.MissingBefore is { } first && (baseOffset > start || baseOffset >= first))
+            || (damage is MissingSegments missing && (baseOffset > start || baseOffset >= missing.Before))
             || !checkpoint.Covers(baseOffset, damage.Position))
         {
             return null;

@@ -84,7 +84,7 @@ internal sealed class SegmentSlice(PublishedLog log, LogIndexes indexes, Segment
         }
         catch (DiskReadException e)
         {
-            Quarantine(LogDamage.Unreadable(segment.Path, e));
+            Quarantine(new UnreadableFile(segment.Path, e));
             throw;
         }
         finally
@@ -129,7 +129,7 @@ internal sealed class SegmentSlice(PublishedLog log, LogIndexes indexes, Segment
         }
         catch (DiskReadException e)
         {
-            Quarantine(LogDamage.Unreadable(segment.Path, e));
+            Quarantine(new UnreadableFile(segment.Path, e));
             throw;
         }
         finally

@@ -31,7 +31,7 @@ internal sealed class IndexUpdater(ReplicaIndex index, LogEnvironment logs)
     public bool Step(IRecordWords words, Lazy<IndexBuilder> builder, long round, CancellationToken stop)
     {
         IsFinished = Log.IsClosed;
-        if (IsFinished || Log.Damage is not null || round == _failedRound)
+        if (IsFinished || Log.CloseReason is not null || round == _failedRound)
         {
             return false;
         }

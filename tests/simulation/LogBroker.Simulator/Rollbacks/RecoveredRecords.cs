@@ -84,7 +84,7 @@ internal sealed class RecoveredRecords
         }
     }
 
-    private static bool IsReadable(PartitionLog log) => log is { IsClosed: false, Damage: null };
+    private static bool IsReadable(PartitionLog log) => log is { IsClosed: false, CloseReason: null };
 
     private static bool IsComparable(PartitionReplica replica) =>
         replica.Topic.Config is { IsCompacted: false, Durability: not TopicDurability.Memory };

@@ -148,10 +148,10 @@ internal sealed class SimChecks(SimCluster cluster)
             }
 
             SimReplica? behind = live.FirstOrDefault(
-                r => r.Position != live[0].Position || r.HighWatermark != r.Position.Offset || r.Live!.Log.Damage is not null);
+                r => r.Position != live[0].Position || r.HighWatermark != r.Position.Offset || r.Live!.Log.CloseReason is not null);
             if (behind is not null)
             {
-                string places = string.Join(", ", live.Select(r => $"{r.Position} hw {r.HighWatermark} {r.Live!.Log.Damage}"));
+                string places = string.Join(", ", live.Select(r => $"{r.Position} hw {r.HighWatermark} {r.Live!.Log.CloseReason}"));
                 return $"{partition.Name} is at {places}";
             }
 

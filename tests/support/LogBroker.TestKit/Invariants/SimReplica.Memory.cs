@@ -14,7 +14,7 @@ internal sealed partial class SimReplica
 
     public Epoch Epoch => _epoch;
 
-    private bool IsGivenUp => Live?.Log.Damage is { IsAbandoned: true };
+    private bool IsGivenUp => Live?.Log.CloseReason is AbandonedLog;
 
     /// <summary>True while it is exempt from the checks and neither votes nor counts toward a majority.</summary>
     public bool HasNoVote => IsExempt && (Live is null || !Live.Core.HasVotingRights || _isUnreadable || IsGivenUp);
@@ -53,9 +53,9 @@ internal sealed partial class SimReplica
     /// store, or a repair with compacted copies (R65). So may a compacted log from a stale directory, until it has its vote (C7). A replica
     /// that keeps nothing cannot vote until readmitted.
     /// </summary>
-    private void OnLogAbandoned(LogDamage? damage)
+    private void OnLogAbandoned(CloseReason? reason)
     {
-        if (damage is not ({ IsAbandoned: true } or { IsTailAbandoned: true }))
+        if (reason is not (AbandonedLog or AbandonedTail))
         {
             return;
         }
@@ -69,6 +69,6 @@ internal sealed partial class SimReplica
                 "CommittedIsKept", $"{partition.Name}: node {node.Id} gives up {Position}, and no power cut took anything");
         }
 
-        IsExempt |= damage.IsAbandoned;
+        IsExempt |= reason is AbandonedLog;
     }
 }

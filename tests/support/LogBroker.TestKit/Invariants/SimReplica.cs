@@ -51,7 +51,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
     /// <summary>True while it is open, may vote, and its log is known.</summary>
     public bool CanVote => Live is { HasFullVote: true } && !IsExempt && !_isUnreadable;
 
-    public bool IsDamaged => Live?.Log.Damage is not null;
+    public bool IsDamaged => Live?.Log.CloseReason is not null;
 
     /// <summary>True when it counts as a voter, and its node knows that its data directory is not stale.</summary>
     private bool IsReadmitted => Live!.Core.HasVotingRights && node.Broker is { MayParticipate: true };
@@ -140,8 +140,8 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
 
         _seat.TakeBallot(Live!.Core.HardState);
         IsInDoubt = Live.Core.IsInDoubt;
-        OnLogAbandoned(Live.Log.Damage);
-        if (Live.Log.Damage is null || !node.IsDamaged)
+        OnLogAbandoned(Live.Log.CloseReason);
+        if (Live.Log.CloseReason is null || !node.IsDamaged)
         {
             return ObserveNow(isWhole);
         }
@@ -246,7 +246,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
     /// <summary>Handles a change of its last epoch marker, role or vote.</summary>
     private void OnVotersChanged(bool isWhole, bool isStepOfChange)
     {
-        if (isWhole && !_isUnreadable && Live!.Log.Damage is null && node.State != SimNodeState.Stopping)
+        if (isWhole && !_isUnreadable && Live!.Log.CloseReason is null && node.State != SimNodeState.Stopping)
         {
             _seat.RequireVoterSetsOf(Position.Epoch, Live);
             cluster.Checks.RequireNotStuck(partition);
@@ -457,7 +457,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
 
     private void RequireAgreement(RaftCore core, LogBounds bounds)
     {
-        bool agree = Live!.Log.Damage is not null
+        bool agree = Live!.Log.CloseReason is not null
             || (core.AppendedPosition == bounds.Appended && core.HighWatermark == bounds.HighWatermark
                 && core.LogStart == bounds.LogStart && core.Durable == bounds.Durable);
         if (!agree)

@@ -125,7 +125,7 @@ public sealed class LogStartTests
         await cluster.Open(kept);
         await cluster.Until(() => cluster.Brokers.All(
             b => b!.Hosted.Find(Topic, out HostedPartition hosted) is null
-                && hosted.Replica is { Log: { Damage: null, Bounds: { HighWatermark.Value: 2, End.Value: 2 } } } replica
+                && hosted.Replica is { Log: { CloseReason: null, Bounds: { HighWatermark.Value: 2, End.Value: 2 } } } replica
                 && replica.Log.Epochs.Markers.SequenceEqual(Replica(cluster.Brokers[leader]!).Log.Epochs.Markers)));
         await cluster.MoveLeaderTo(Topic, new NodeId(kept + 1)); // it has its vote again
     }

@@ -49,7 +49,7 @@ public sealed class CompactionStateTests
         StoredEpochs.Put(batch, LogWorld.Id, first);
         log.World.State.Write(batch, sync: true);
         log.World.Start();
-        Assert.Null(log.World.Opening.Damage);
+        Assert.Null(log.World.Opening.CloseReason);
         Assert.False(log.World.Opening.Report.StateWasLost);
         Assert.Equal(epochs.Markers, log.Log.Epochs.Markers);
     }
@@ -98,7 +98,7 @@ public sealed class CompactionStateTests
         world.State.Write(new StateBatch(), sync: true);
         Assert.True(world.Log.Truncate(new Epoch(1), new Offset(8)));
         world.Restart(mode);
-        Assert.Null(world.Opening.Damage);
+        Assert.Null(world.Opening.CloseReason);
         Assert.Equal(8, world.Log.Bounds.End.Value);
     }
 

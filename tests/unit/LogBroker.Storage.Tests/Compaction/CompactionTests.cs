@@ -474,7 +474,7 @@ public sealed class CompactionTests
         byte[] before = log.World.Disk.ReadAll(file);
         log.World.Disk.Corrupt(file, b => b[500] ^= 1);
         Assert.Null(log.CompactUnflushed());
-        Assert.Equal(file, log.Log.Damage?.File);
+        Assert.Equal(file, log.Log.CloseReason?.File);
         log.World.Disk.Corrupt(file, b => b[500] ^= 1);
         Assert.Equal(before, log.World.Disk.ReadAll(file));
     }
@@ -492,7 +492,7 @@ public sealed class CompactionTests
         long position = LogVerifier.Dump(log.World.Disk, file).ElementAt(2).Position;
         log.World.Disk.Corrupt(file, b => b[position + 5] ^= 1);
         Assert.Null(log.CompactUnflushed());
-        Assert.Equal((file, position), (log.Log.Damage?.File, log.Log.Damage?.Position ?? -1));
+        Assert.Equal((file, position), (log.Log.CloseReason?.File, (log.Log.CloseReason as LogDamage)?.Position ?? -1));
         Assert.DoesNotContain(log.World.Disk.AllFiles, f => f.EndsWith(".tmp", StringComparison.Ordinal));
     }
 

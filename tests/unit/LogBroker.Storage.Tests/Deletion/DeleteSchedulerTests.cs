@@ -112,7 +112,7 @@ public sealed class DeleteSchedulerTests
         LogWorld world = Filled(segments: 4).World;
         world.Disk.DeleteFile(world.Disk.AllFiles.Where(IsSegment).Order(StringComparer.Ordinal).ElementAt(2));
         world.Restart(LossMode.KeepAll);
-        Assert.NotNull(world.Opening.Damage);
+        Assert.NotNull(world.Opening.CloseReason);
         Assert.Equal(0, world.Env.Files.Count);
     }
 

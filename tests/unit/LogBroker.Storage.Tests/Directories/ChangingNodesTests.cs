@@ -174,7 +174,7 @@ public sealed class ChangingNodesTests
             var env = new LogEnvironment(Disk, State, new RecordedFailure(), space, new StorageMetrics(), TimeProvider.System);
             string path = directory.CreatePartition("orders", id.Topic, id.Index);
             LogOpening opening = PartitionLog.Open(env, id, path, new TopicConfig { SegmentBytesMax = 1024 }, new LogOpenOptions(1));
-            Assert.Null(opening.Damage);
+            Assert.Null(opening.CloseReason);
             return opening.Log!;
         }
 

@@ -117,7 +117,7 @@ public sealed class SmallFileDamageTests
         world.Log.AdvanceLogStart(second);
         world.State.Wipe();
         world.Restart(LossMode.KeepAll);
-        Assert.Null(world.Opening.Damage);
+        Assert.Null(world.Opening.CloseReason);
         Assert.Equal(second, world.Log.Bounds.LogStart);
     }
 

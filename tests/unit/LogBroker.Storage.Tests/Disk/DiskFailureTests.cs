@@ -124,7 +124,7 @@ public sealed class DiskFailureTests
             {
                 world.Restart(mode, extraPages);
                 Assert.Equal(1, world.Log.Bounds.End.Value);
-                Assert.Null(world.Opening.Damage);
+                Assert.Null(world.Opening.CloseReason);
             }
         }
     }

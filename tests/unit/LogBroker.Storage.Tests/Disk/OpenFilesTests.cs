@@ -105,7 +105,7 @@ public sealed class OpenFilesTests
         Assert.Equal(Records, world.ReadAll().Count);
         world.Log.AdvanceLogStart(new Offset(Records / 2));
         Assert.Equal(0, LogWorld.Records(deleted)[0].Offset);
-        Assert.Null(world.Log.Damage);
+        Assert.Null(world.Log.CloseReason);
     }
 
     [Fact]
@@ -134,7 +134,7 @@ public sealed class OpenFilesTests
         }
 
         Assert.Equal(ErrorCode.Busy, outcome.Error?.Code);
-        Assert.Null(world.Log.Damage);
+        Assert.Null(world.Log.CloseReason);
         Assert.Null(world.Failure.Cause);
         world.Disk.Fault = null;
         world.Append(TestBatches.Of(1, 100));
@@ -154,8 +154,8 @@ public sealed class OpenFilesTests
             : new DiskReadException(failedCall, LogWorld.Directory, 24, "too many open files");
         world.Disk.Fault = (operation, path) => operation == "open" && path.EndsWith(".log", StringComparison.Ordinal) ? failure : null;
         world.Restart(LossMode.KeepAll);
-        Assert.True(world.Opening.Damage is { IsTransient: true }, world.Opening.Damage?.ToString());
-        Assert.Contains("too many open files", world.Opening.Damage?.Reason, StringComparison.Ordinal);
+        Assert.True(world.Opening.CloseReason is ResourceShortage, world.Opening.CloseReason?.ToString());
+        Assert.Contains("too many open files", world.Opening.CloseReason?.Reason, StringComparison.Ordinal);
         world.Disk.Fault = null;
         world.Start();
         Assert.Equal(Records, world.Log.Bounds.End.Value);

@@ -113,7 +113,7 @@ public sealed class IdleSegmentTests
             List<SegmentReport> reports = [.. LogVerifier.Verify(world.Disk, LogWorld.Directory)];
             Assert.DoesNotContain(reports.SelectMany(r => r.Findings), f => f.Severity == VerifySeverity.Damage);
             world.Start();
-            Assert.Null(world.Opening.Damage);
+            Assert.Null(world.Opening.CloseReason);
             Assert.Null(world.Opening.Report.Truncation);
         }
 
@@ -123,7 +123,7 @@ public sealed class IdleSegmentTests
         Assert.True(left == Records || (mayBeEmpty && left == 0), $"{left} records are left");
         AssertStillWritable(world, position.Epoch.Value);
         world.Restart(LossMode.LoseUnsynced);
-        Assert.Null(world.Opening.Damage);
+        Assert.Null(world.Opening.CloseReason);
         world.Log.RaiseHighWatermark(world.Log.Bounds.End);
         Assert.Equal(left + 2, world.ReadAll().Count);
         Assert.All(LogVerifier.Verify(world.Disk, LogWorld.Directory), r => Assert.Empty(r.Findings));

@@ -90,7 +90,7 @@ public sealed class OsLogTests : IDisposable, IFlushListener
 
         TestRepair.Scrub(log)!.Quarantine();
         log.CloseForRepair();
-        SegmentRepair repair = new ClosedLog(_env, Id, _root, config, nowMs: 1).BeginRepair(log.Damage!, new Epoch(1))!;
+        SegmentRepair repair = new ClosedLog(_env, Id, _root, config, nowMs: 1).BeginRepair((LogDamage)log.CloseReason!, new Epoch(1))!;
         repair.Advance();
         Assert.True(repair.TryTakeCopies(copies));
         repair.Advance();
@@ -257,7 +257,7 @@ public sealed class OsLogTests : IDisposable, IFlushListener
     private PartitionLog Open(TopicConfig config)
     {
         LogOpening opening = PartitionLog.Open(_env, Id, _root, config, new LogOpenOptions(NowMs: 1));
-        Assert.Null(opening.Damage);
+        Assert.Null(opening.CloseReason);
         opening.Log!.FlushListener = this;
         return opening.Log;
     }

@@ -92,7 +92,7 @@ public sealed class PartitionLogTests
         List<(long, int, byte[])> before = world.ReadAll();
         world.Append(TestBatches.Of(5, 40, fill: 99));
         world.Restart(mode);
-        Assert.Null(world.Opening.Damage);
+        Assert.Null(world.Opening.CloseReason);
         Assert.True(world.Log.Bounds.End.Value is 150 or 155);
         world.Log.RaiseHighWatermark(new Offset(150));
         Assert.Equal(before, world.ReadAll(), new RecordComparer());
@@ -146,7 +146,7 @@ public sealed class PartitionLogTests
             string open = world.Disk.AllFiles.Last(f => f.EndsWith(".log", StringComparison.Ordinal));
             int openBytes = world.Disk.ReadAll(open).Length;
             world.Restart(mode);
-            Assert.Null(world.Opening.Damage);
+            Assert.Null(world.Opening.CloseReason);
             Assert.InRange(world.Opening.Report.ScannedBytes, 0, Math.Min(openBytes, world.Config.SegmentBytesMax));
             Assert.InRange(world.Log.Bounds.End.Value, 5 * batches, (5 * batches) + 1);
             world.Log.RaiseHighWatermark(new Offset(5 * batches));

@@ -15,7 +15,7 @@ public sealed class RaceTests
         clock.Next = () => world.Log.AdvanceLogStart(new Offset(100));
         BrokerError? error = world.Log.Read(Offset.Zero, new Offset(1_000), 500).Error;
         Assert.Equal(ErrorCode.OffsetOutOfRange, error?.Code);
-        Assert.Null(world.Log.Damage);
+        Assert.Null(world.Log.CloseReason);
         Assert.Equal(100, world.ReadAll()[0].Offset);
     }
 
@@ -33,7 +33,7 @@ public sealed class RaceTests
         };
         BrokerError? error = world.Log.Read(Offset.Zero, new Offset(1_000), 500).Error;
         Assert.Equal(ErrorCode.OffsetOutOfRange, error?.Code);
-        Assert.Null(world.Log.Damage);
+        Assert.Null(world.Log.CloseReason);
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class RaceTests
         };
         Result<LogSlice> read = world.Log.Read(Offset.Zero, new Offset(1_000), 500);
         Assert.True(swept);
-        Assert.Null(world.Log.Damage);
+        Assert.Null(world.Log.CloseReason);
         if (read.IsOk)
         {
             Assert.NotEmpty(LogWorld.Records(read.Value));
@@ -106,7 +106,7 @@ public sealed class RaceTests
         Assert.Equal(150, world.ReadAll().Count);
         Assert.NotNull(world.Log.FindTimestamp(1_003, new Offset(1_000)).Value);
         Assert.Null(world.Failure.Cause);
-        Assert.Null(world.Log.Damage);
+        Assert.Null(world.Log.CloseReason);
     }
 
     [Fact]
@@ -204,7 +204,7 @@ public sealed class RaceTests
         world.State.Write(batch, sync: true);
         world.Disk.DeleteFile(world.Disk.AllFiles.Last(f => f.EndsWith(".log", StringComparison.Ordinal)));
         world.Start();
-        Assert.Null(world.Opening.Damage);
+        Assert.Null(world.Opening.CloseReason);
         Assert.Equal(end, world.Log.Bounds.Appended);
         world.BeginEpoch(2);
         world.Append(TestBatches.Of(1));

@@ -40,7 +40,7 @@ public sealed class ReplacedFileTests
         world.Restart(LossMode.KeepAll);
         long totalBytes = LeaveFree(world, 2 * BatchBytes);
         Assert.False(world.Log.Truncate(new Epoch(1), new Offset(5)));
-        Assert.True(world.Log.Damage?.IsTransient);
+        Assert.IsType<ResourceShortage>(world.Log.CloseReason);
 
         world.Disk.TotalBytes = totalBytes;
         world.Restart(LossMode.KeepAll);
@@ -55,7 +55,7 @@ public sealed class ReplacedFileTests
         long totalBytes = LeaveFree(world, 4 * BatchBytes);
         IReadOnlyList<string> files = world.Disk.AllFiles;
         world.Start();
-        Assert.True(world.Opening.Damage?.IsTransient);
+        Assert.IsType<ResourceShortage>(world.Opening.CloseReason);
         Assert.Equal(files, world.Disk.AllFiles);
 
         world.Disk.TotalBytes = totalBytes;

@@ -46,7 +46,7 @@ public sealed class TruncationTests
         world.Disk.Corrupt(file, b => b[EpochRow.Bytes + 70] ^= 1);
         byte[] before = world.Disk.ReadAll(file);
         Assert.False(world.Log.Truncate(new Epoch(1), new Offset(3)));
-        Assert.Equal(EpochRow.Bytes, world.Log.Damage?.Position);
+        Assert.Equal(EpochRow.Bytes, (world.Log.CloseReason as LogDamage)?.Position);
         Assert.Equal(before, world.Disk.ReadAll(file));
     }
 
@@ -67,7 +67,7 @@ public sealed class TruncationTests
             world.Disk.Corrupt(world.Disk.AllFiles.Single(f => f.EndsWith(".log", StringComparison.Ordinal)), bytes => bytes[at] ^= 4);
             bool isTruncated = world.Log.Truncate(new Epoch(2), new Offset(6));
             Assert.Equal(new LogPosition(new Epoch(2), new Offset(isTruncated ? 6 : 9)), world.Log.Bounds.Appended);
-            Assert.Equal(isTruncated, world.Log.Damage is null);
+            Assert.Equal(isTruncated, world.Log.CloseReason is null);
         }
     }
 
@@ -82,7 +82,7 @@ public sealed class TruncationTests
         world.Flush();
         world.Disk.Fault = (call, path) => call == "pread" ? new DiskReadException(call, path, 5, "input/output error") : null;
         Assert.False(world.Log.Truncate(new Epoch(1), new Offset(3)));
-        Assert.True(world.Log.Damage?.IsUnreadable);
+        Assert.IsType<UnreadableFile>(world.Log.CloseReason);
         Assert.Equal(new Offset(6), world.Log.Bounds.End);
     }
 
@@ -102,7 +102,7 @@ public sealed class TruncationTests
             world.Log.Truncate(Epoch.None, Offset.Zero);
             world.BeginEpoch(2);
             world.Restart(mode, seed);
-            Assert.Null(world.Opening.Damage);
+            Assert.Null(world.Opening.CloseReason);
             Assert.Equal(0, world.Log.Bounds.End.Value);
             Assert.False(world.Log.Epochs.Has(new Epoch(1)));
         }
@@ -127,7 +127,7 @@ public sealed class TruncationTests
         Assert.Equal(world.Log.Bounds.Appended, world.Log.Bounds.Durable);
         Assert.True(world.Log.SegmentCount < segments);
         world.Restart(LossMode.LoseUnsynced);
-        Assert.Null(world.Opening.Damage);
+        Assert.Null(world.Opening.CloseReason);
         Assert.Equal(45, world.Log.Bounds.End.Value);
         world.BeginEpoch(3);
         world.Append(TestBatches.Of(3, 40, fill: 77));
@@ -222,7 +222,7 @@ public sealed class TruncationTests
             catch (SimulatedCrashException)
             {
                 world.Restart(LossMode.Reordered, at);
-                Assert.Null(world.Opening.Damage);
+                Assert.Null(world.Opening.CloseReason);
                 LogPosition found = world.Log.Bounds.Appended;
                 Assert.True(found == start || found <= new LogPosition(new Epoch(1), new Offset(3)), found.ToString());
             }

@@ -189,7 +189,7 @@ public sealed class VoterListsTests
         world.Disk.Corrupt(last, b => (marker with { Lists = marker.Lists! with { Change = 999 } }).WriteTo(b));
         Assert.Contains(Findings(world), f => f.Severity == VerifySeverity.Damage && f.Reason.Contains("other voter sets"));
         world.Restart(LossMode.KeepAll);
-        Assert.Contains("other voter sets", world.Opening.Damage?.Reason, StringComparison.Ordinal);
+        Assert.Contains("other voter sets", world.Opening.CloseReason?.Reason, StringComparison.Ordinal);
     }
 
     /// <summary>A log of several segments whose voters changed several times.</summary>

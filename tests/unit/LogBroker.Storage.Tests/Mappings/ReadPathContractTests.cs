@@ -168,7 +168,7 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
         "damage"u8.CopyTo(appended.AsSpan(400_000));
         using LogSlice slice = ReadFirst(Verification.None).Value;
         AssertHas(appended, slice);
-        Assert.Null(_log.Damage);
+        Assert.Null(_log.CloseReason);
     }
 
     [Fact]
@@ -190,7 +190,7 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
         Damage(EpochRow.Bytes + (20 * batchBytes) + intoBatch);
         using LogSlice slice = ReadFirst(Verification.OnAccess).Value;
         Assert.Throws<DiskReadException>(() => slice.Send(_sender.SafeHandle, 0, 1));
-        Assert.Equal(EpochRow.Bytes + (20 * batchBytes), _log.Damage?.Position);
+        Assert.Equal(EpochRow.Bytes + (20 * batchBytes), (_log.CloseReason as LogDamage)?.Position);
         Assert.Throws<DiskReadException>(() => slice.CopyTo(0, new byte[1]));
         Assert.Throws<DiskReadException>(() => slice.Open().Dispose());
     }
@@ -207,7 +207,7 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
         }
 
         Assert.Throws<DiskReadException>(() => slice.Send(_sender.SafeHandle, 0, slice.Length));
-        Assert.True(_log.Damage?.IsUnreadable);
+        Assert.IsType<UnreadableFile>(_log.CloseReason);
     }
 
     /// <summary>The reopened log did not know of the old one's readers, and truncated the file in place.</summary>

@@ -158,7 +158,7 @@ internal sealed class CrashScript : IFlushListener
     /// <summary>Checks the invariants that must hold after any crash and restart.</summary>
     public void CheckRestarted(string when)
     {
-        Assert.True(Opening!.Damage is null, $"{when}: {Opening.Damage}");
+        Assert.True(Opening!.CloseReason is null, $"{when}: {Opening.CloseReason}");
         Assert.Null(Failure.Cause);
         Model.Check(Log!, ReadAll(), when);
         TestLists.Check(Log!);

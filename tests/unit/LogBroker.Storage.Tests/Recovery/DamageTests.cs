@@ -45,7 +45,7 @@ public sealed class DamageTests
             }
 
             long due = 4 + last.Take(batches).Sum(b => new RecordBatch(b).RecordsCount);
-            Assert.Null(world.Opening.Damage);
+            Assert.Null(world.Opening.CloseReason);
             Assert.Equal(due, world.Log.Bounds.End.Value);
 
             // All three batches lie in one sector. No power cut writes only a part of that, so such a part is saved as damage.
@@ -70,7 +70,7 @@ public sealed class DamageTests
             string file = world.Disk.AllFiles.Single(f => f.EndsWith(".log", StringComparison.Ordinal));
             world.Disk.Corrupt(file, bytes => bytes[at] ^= (byte)(1 << (bit % 8)));
             Result<TimestampHit?> found = world.Log.FindTimestamp(2_000, new Offset(3));
-            Assert.True(found.IsOk ? found.Value == new TimestampHit(new Offset(1), 2_000) : world.Log.Damage is not null, $"bit {bit}");
+            Assert.True(found.IsOk ? found.Value == new TimestampHit(new Offset(1), 2_000) : world.Log.CloseReason is not null, $"bit {bit}");
         }
 
         static byte[] Batch(long timestampMs)
@@ -105,7 +105,7 @@ public sealed class DamageTests
             byte[] before = world.Disk.ReadAll(FirstLog);
             world.Disk.Corrupt(FirstLog, b => b[at] ^= (byte)(1 << (at % 8)));
             world.Start();
-            Assert.True(world.Opening.Log is null && world.Opening.Damage!.File == FirstLog, $"a flip at byte {at} was not noticed");
+            Assert.True(world.Opening.Log is null && world.Opening.CloseReason!.File == FirstLog, $"a flip at byte {at} was not noticed");
             Assert.Equal(before.Length, world.Disk.ReadAll(FirstLog).Length);
         }
     }
@@ -166,7 +166,7 @@ public sealed class DamageTests
             }
 
             BrokerError? error = ReadUntilError(log);
-            Assert.True(error?.Code == ErrorCode.PartitionQuarantined && log.Damage!.File == path, $"a flip at byte {at} was served");
+            Assert.True(error?.Code == ErrorCode.PartitionQuarantined && log.CloseReason!.File == path, $"a flip at byte {at} was served");
             Assert.Equal(ErrorCode.PartitionQuarantined, world.TryAppend(TestBatches.Of(1)).Error!.Code);
         }
     }
@@ -205,7 +205,7 @@ public sealed class DamageTests
 
             world.Start();
             Assert.Null(world.Opening.Log);
-            Assert.Equal(path, world.Opening.Damage!.File);
+            Assert.Equal(path, world.Opening.CloseReason!.File);
         }
     }
 
@@ -228,7 +228,7 @@ public sealed class DamageTests
             }
 
             world.Start();
-            Assert.Equal(path, world.Opening.Damage?.File);
+            Assert.Equal(path, world.Opening.CloseReason?.File);
         }
     }
 
@@ -302,8 +302,8 @@ public sealed class DamageTests
         int chunk = end / 4096 * 4096;
         world.Disk.Corrupt(FirstLog, b => old.AsSpan(chunk, 4096).CopyTo(b.AsSpan(chunk)));
         world.Start();
-        Assert.NotNull(world.Opening.Damage);
-        Assert.InRange(world.Opening.Damage.Position, 0, chunk + 4096);
+        Assert.NotNull(world.Opening.CloseReason);
+        Assert.InRange(((LogDamage)world.Opening.CloseReason).Position, 0, chunk + 4096);
     }
 
     [Fact]

@@ -18,7 +18,7 @@ public sealed class FirstSegmentTests
         {
             LogWorld world = Rolled();
             world.Restart(LossMode.Reordered, seed);
-            Assert.Null(world.Opening.Damage);
+            Assert.Null(world.Opening.CloseReason);
             Assert.Equal(Offset.Zero, world.Log.Bounds.LogStart);
         }
     }
@@ -36,7 +36,7 @@ public sealed class FirstSegmentTests
             world.Append(TestBatches.Of(5, 100), TestBatches.Of(5, 100));
             Assert.Equal(2, world.Log.SegmentCount);
             world.Restart(LossMode.Reordered, seed);
-            Assert.Null(world.Opening.Damage);
+            Assert.Null(world.Opening.CloseReason);
             Assert.Equal(start, world.Log.Bounds.LogStart);
         }
     }
@@ -71,7 +71,7 @@ public sealed class FirstSegmentTests
                 Assert.True(thrown is null or SimulatedCrashException, thrown?.ToString());
                 isDone = thrown is null;
                 world.Restart(LossMode.Reordered, (at * Seeds) + seed);
-                Assert.Null(world.Opening.Damage);
+                Assert.Null(world.Opening.CloseReason);
                 Assert.Contains(world.Log.Bounds.LogStart, (Offset[])[Offset.Zero, newStart]);
             }
         }

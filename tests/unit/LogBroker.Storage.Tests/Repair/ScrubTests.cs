@@ -20,10 +20,10 @@ public sealed class ScrubTests
         SegmentScrub scrub = Scrub(_log.Log)!;
         Assert.Equal((file, position), (scrub.Damage!.File, scrub.Damage.Position));
         Assert.Equal(new LogPosition(new Epoch(epoch), new Offset(offset)), scrub.Wanted);
-        Assert.Null(_log.Log.Damage);
+        Assert.Null(_log.Log.CloseReason);
 
         scrub.Quarantine();
-        Assert.Equal(scrub.Damage, _log.Log.Damage);
+        Assert.Equal(scrub.Damage, _log.Log.CloseReason);
     }
 
     [Fact]
@@ -82,6 +82,6 @@ public sealed class ScrubTests
         scrub.Quarantine();
         Assert.False(scrub.IsCurrent);
         Assert.Null(scrub.Damage);
-        Assert.Null(_log.Log.Damage);
+        Assert.Null(_log.Log.CloseReason);
     }
 }

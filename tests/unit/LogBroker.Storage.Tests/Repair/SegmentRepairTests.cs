@@ -374,7 +374,12 @@ public sealed class SegmentRepairTests
         Flip(World, InBody, 30);
         Assert.NotNull(Quarantine(World));
         var theirs = new LogPosition(new Epoch(epoch), new Offset(start));
-        Assert.Equal(due is not null, Closed(World).TryAdoptStart(theirs, new Offset(committed), new Offset(30), new StateBatch()));
+        Offset adoptable = Closed(World).AdoptableStart(theirs, new Offset(committed));
+        Assert.Equal(due is not null, adoptable.Value > 30);
+        if (due is not null)
+        {
+            Closed(World).AdoptStart(adoptable, new StateBatch());
+        }
 
         World.Restart(LossMode.LoseUnsynced);
         Assert.Equal(due is null ? 1 : 0, RepairAll(World, _source.World));

@@ -53,16 +53,16 @@ internal static class TestRepair
     {
         if (world.Opening.Log is not { } log)
         {
-            return world.Opening.Damage;
+            return (LogDamage?)world.Opening.CloseReason;
         }
 
         Scrub(log)?.Quarantine();
-        if (log.Damage is not null)
+        if (log.CloseReason is not null)
         {
             log.CloseForRepair();
         }
 
-        return log.Damage;
+        return (LogDamage?)log.CloseReason;
     }
 
     /// <summary>Quarantines the log, and begins the repair of its first damage.</summary>

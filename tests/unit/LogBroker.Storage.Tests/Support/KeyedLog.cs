@@ -85,7 +85,7 @@ internal sealed class KeyedLog
     {
         Offset durable = Log.Bounds.Flushed;
         World.Restart(mode, seed);
-        Assert.True(World.Opening.Damage is null, World.Opening.Damage?.ToString());
+        Assert.True(World.Opening.CloseReason is null, World.Opening.CloseReason?.ToString());
         Assert.True(Log.Bounds.End >= durable, $"{durable} was durable, {Log.Bounds.End} is there");
         Appended.RemoveAll(r => r.Offset >= Log.Bounds.End.Value);
         Log.RaiseHighWatermark(Log.Bounds.End);
