@@ -50,26 +50,7 @@ internal sealed class DefaultsCommands(
 
     /// <summary>Stores this node's report and a member's, and what follows. Call within <see cref="Controller.Run{T}"/>.</summary>
     public Task<BrokerError?> Store(NodeRegistration? registration) =>
-        Store(self, cluster.Metadata.State, registration, controller.CommitAndHost);
-
-    /// <summary>The same through any way to commit, because a single node stores its report before it hosts any topic.</summary>
-    public static async Task<BrokerError?> Store(
-        LocalNode self, MetadataState state, NodeRegistration? registration, Func<MetadataRecord[], Task<BrokerError?>> commit)
-    {
-        MetadataRecord[] records = state.RecordsForDefaults(self.Id, registration);
-        if (records.Length == 0)
-        {
-            return null;
-        }
-
-        BrokerError? error = await commit(records);
-        if (error is null && records[0] is MetadataRecord.FeatureUsed used)
-        {
-            ControlLog.FeatureUsed(self.Log, used.Feature.Name);
-        }
-
-        return error;
-    }
+        DefaultsReports.Store(self, cluster.Metadata.State, registration, controller.CommitAndHost);
 
     /// <summary>Follows a change of the members, and repeats the report of a single node whose disk was full. Tick thread only.</summary>
     public void Tick()

@@ -64,7 +64,7 @@ internal sealed class MetadataFollower(
         if (self.IsStandalone && !logs.Space.IsFull)
         {
             // After a refusal, DefaultsCommands.Tick repeats it.
-            _ = await DefaultsCommands.Store(self, metadata.State, null, records => metadata.Change(records, self.WallClockMs));
+            _ = await DefaultsReports.Store(self, metadata.State, null, records => metadata.Change(records, self.WallClockMs));
         }
 
         cluster.Metadata = metadata;
