@@ -8,15 +8,6 @@ namespace LogBroker.Storage;
 [SupportedOSPlatform("linux")]
 internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
 {
-    /// <summary>Parts up to this many bytes in sum are cheaper to copy together than to pin one by one.</summary>
-    private const int CopyTogetherBytesMax = 256 * 1024;
-
-    /// <summary>
-    /// The page cache keeps a write in folios of up to its size, and writes each back as a whole. A folio of megabytes would go to the
-    /// disk with the first piece that <see cref="WriteBack"/> asks for.
-    /// </summary>
-    private const int WriteBytesMax = 256 * 1024;
-
     private const int SampleStepBytes = 512 * 1024;
 
     /// <summary>The kernel shortens a longer request to load, depending on the device.</summary>
@@ -87,6 +78,11 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
     public bool TryBypassCache()
     {
         const int Bytes = IDiskFile.DirectAlignment;
+        if (StatusWith(Posix.StatDirectAlignment) is { DirectOffsetAlignment: 0 })
+        {
+            return false; // such as ext4 with data=journal, which accepts the flag and reads its cache; Linux says so from 6.1 on
+        }
+
         if (Posix.FControl(_handle, Posix.SetStatusFlags, Posix.OpenDirect | Posix.OpenNoAccessTime) != 0
             && Posix.FControl(_handle, Posix.SetStatusFlags, Posix.OpenDirect) != 0)
         {
@@ -141,7 +137,7 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
             int done = 0;
             while (done < bytes.Length)
             {
-                nint count = Posix.PWrite(_handle, start + done, Math.Min(bytes.Length - done, WriteBytesMax), at + done);
+                nint count = Posix.PWrite(_handle, start + done, WritePieces.BytesAt(at + done, bytes.Length - done), at + done);
                 if (count < 0)
                 {
                     int errno = Marshal.GetLastPInvokeError();
@@ -171,32 +167,28 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
             return;
         }
 
-        long total = 0;
-        foreach (ReadOnlyMemory<byte> part in parts)
+        // Small parts are cheaper to copy together than to pin one by one.
+        if (WritePieces.LengthOf(parts) is <= WritePieces.BytesMax and var total)
         {
-            total += part.Length;
-        }
-
-        if (total <= CopyTogetherBytesMax)
-        {
-            WriteCopied(at, parts, (int)total);
+            WritePieces.WriteCopied(this, at, parts, (int)total);
             return;
         }
 
-        while (!parts.IsEmpty)
+        for (var pieces = new WritePieces(at, parts); pieces.MoveNext();)
         {
-            int count = CountPartsOfOneWrite(parts, out long bytes);
-            if (count == 1)
+            ReadOnlySpan<ReadOnlyMemory<byte>> piece = CollectionsMarshal.AsSpan(pieces.Parts);
+            if (piece.Length == 1)
             {
-                Write(at, parts[0].Span);
+                Write(pieces.At, piece[0].Span);
+            }
+            else if (piece.Length <= Posix.GatherPartsMax)
+            {
+                WriteGathered(pieces.At, piece);
             }
             else
             {
-                WriteGathered(at, parts[..count]);
+                WritePieces.WriteCopied(this, pieces.At, piece, pieces.Bytes);
             }
-
-            at += bytes;
-            parts = parts[count..];
         }
     }
 
@@ -327,19 +319,6 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
         }
     }
 
-    /// <summary>Counts the first part, and those after it that fit into the same system call.</summary>
-    private static int CountPartsOfOneWrite(ReadOnlySpan<ReadOnlyMemory<byte>> parts, out long bytes)
-    {
-        int count = 1;
-        bytes = parts[0].Length;
-        while (count < Math.Min(parts.Length, Posix.GatherPartsMax) && bytes + parts[count].Length <= WriteBytesMax)
-        {
-            bytes += parts[count++].Length;
-        }
-
-        return count;
-    }
-
     private Posix.FileStatus? StatusWith(uint field) =>
         Posix.StatX(_handle, "", Posix.AtEmptyPath, field, out Posix.FileStatus status) == 0 && (status.Mask & field) != 0 ? status : null;
 
@@ -361,26 +340,6 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
 
         _ = Posix.FControl(_handle, Posix.SetLease, Posix.LeaseNone);
         return true;
-    }
-
-    private void WriteCopied(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, int total)
-    {
-        byte[] combined = ArrayPool<byte>.Shared.Rent(total);
-        int filled = 0;
-        foreach (ReadOnlyMemory<byte> part in parts)
-        {
-            part.Span.CopyTo(combined.AsSpan(filled));
-            filled += part.Length;
-        }
-
-        try
-        {
-            Write(at, combined.AsSpan(0, total));
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(combined);
-        }
     }
 
     /// <summary>One pwritev; what a short write left over follows part by part.</summary>

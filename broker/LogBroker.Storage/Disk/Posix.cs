@@ -46,6 +46,7 @@ internal static unsafe partial class Posix
     public const int AtEmptyPath = 0x1000;
     public const uint StatLinks = 0x4;
     public const uint StatBlocks = 0x400;
+    public const uint StatDirectAlignment = 0x2000;
     public const int StatBlockBytes = 512;
     public const uint StatBirth = 0x800;
     public const ulong StatMountRoot = 0x2000;
@@ -128,6 +129,10 @@ internal static unsafe partial class Posix
         /// <summary>The major and the minor number of the file system's device.</summary>
         [FieldOffset(136)]
         public ulong Device;
+
+        /// <summary>0 if the file has no direct I/O.</summary>
+        [FieldOffset(156)]
+        public uint DirectOffsetAlignment;
     }
 
     /// <summary>The part of the result of <see cref="StatFs"/> that is used.</summary>

@@ -11,9 +11,6 @@ namespace LogBroker.Storage;
 /// </remarks>
 internal sealed class PortableFile(string path, SafeFileHandle handle) : IDiskFile
 {
-    /// <summary>Parts are copied together and written in pieces of this size: Windows has no gather write for ordinary files.</summary>
-    private const int PieceBytes = 256 * 1024;
-
     private const int SearchBytes = 64 * 1024;
 
     private long _lengthSet;
@@ -76,38 +73,12 @@ internal sealed class PortableFile(string path, SafeFileHandle handle) : IDiskFi
         }
     }
 
+    /// <summary>Copies the parts together, because Windows has no gather write for ordinary files.</summary>
     public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
     {
-        byte[] piece = ArrayPool<byte>.Shared.Rent(PieceBytes);
-        try
+        for (var pieces = new WritePieces(at, parts); pieces.MoveNext();)
         {
-            int filled = 0;
-            foreach (ReadOnlyMemory<byte> part in parts)
-            {
-                if (part.Length > piece.Length - filled)
-                {
-                    Write(at, piece.AsSpan(0, filled));
-                    at += filled;
-                    filled = 0;
-                }
-
-                if (part.Length > piece.Length)
-                {
-                    Write(at, part.Span);
-                    at += part.Length;
-                }
-                else
-                {
-                    part.Span.CopyTo(piece.AsSpan(filled));
-                    filled += part.Length;
-                }
-            }
-
-            Write(at, piece.AsSpan(0, filled));
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(piece);
+            WritePieces.WriteCopied(this, pieces.At, CollectionsMarshal.AsSpan(pieces.Parts), pieces.Bytes);
         }
     }
 
