@@ -32,7 +32,7 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
             SegmentMap map = log.Map;
             int at = map.IndexOf(from);
             var position = new LogPosition(Epoch.None, from);
-            if (at >= 0 && TrySlice(map.Segments[at], bounds.LogStart, position, limit, bytesMax, options) is { } result)
+            if (at >= 0 && TrySlice(map.Segments[at], bounds, position, limit, bytesMax, options) is { } result)
             {
                 return result;
             }
@@ -89,7 +89,7 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
                 return LogErrors.OutOfRange(log.Id, position.Offset, bounds);
             }
 
-            if (at >= 0 && TrySlice(map.Segments[at], bounds.LogStart, position, limit: null, bytesMax, default) is { } result)
+            if (at >= 0 && TrySlice(map.Segments[at], bounds, position, limit: null, bytesMax, default) is { } result)
             {
                 return result;
             }
@@ -110,7 +110,7 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
         // Reads up to the log end, because at startup the high watermark is not known yet.
         var position = new LogPosition(Epoch.None, offset);
         LogBounds bounds = log.Bounds;
-        if (TrySlice(log.Map.Segments[at], bounds.LogStart, position, bounds.End, bytesMax: 1, default) is not { IsOk: true } read)
+        if (TrySlice(log.Map.Segments[at], bounds, position, bounds.End, bytesMax: 1, default) is not { IsOk: true } read)
         {
             return (offset, offset);
         }
@@ -174,10 +174,10 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
 
     /// <summary>
     /// Reads batches up to a limit, or without a limit all kinds of entries. Returns null if the caller must retry, because the segment was
-    /// removed or the log start is no longer <paramref name="logStart"/>.
+    /// removed or the log start is no longer that of <paramref name="bounds"/>.
     /// </summary>
     private Result<LogSlice>? TrySlice(
-        Segment segment, Offset logStart, LogPosition from, Offset? limit, int bytesMax, LogReadOptions options)
+        Segment segment, in LogBounds bounds, LogPosition from, Offset? limit, int bytesMax, LogReadOptions options)
     {
         var slice = new SegmentSlice(log, indexes, segment, log.Env.Time.GetTimestamp());
         if (!segment.TryAddSlice(slice))
@@ -191,16 +191,16 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
             var reader = new SegmentReader(indexes, segment);
             isFilled = limit is { } end
                 ? reader.TryFill(slice, from.Offset, end, bytesMax, options)
-                : reader.TryFillEntries(slice, from, bytesMax);
+                : reader.TryFillEntries(slice, from, bounds.End, bytesMax);
             return isFilled ? (Result<LogSlice>)(LogSlice)slice : LogSlice.Empty(from.Offset);
         }
         catch (LogDamageException e)
         {
-            return QuarantineUnlessChanged(segment, logStart, e.Damage);
+            return QuarantineUnlessChanged(segment, bounds.LogStart, e.Damage);
         }
         catch (DiskReadException e)
         {
-            return QuarantineUnlessChanged(segment, logStart, new UnreadableFile(segment.Path, e));
+            return QuarantineUnlessChanged(segment, bounds.LogStart, new UnreadableFile(segment.Path, e));
         }
         catch (DiskBusyException e)
         {

@@ -140,9 +140,9 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
             }
 
             long position = reader.Find(ref window, from);
-            if (position >= segment.Bytes && from < Offset.Min(limit, segment.NextOffset))
+            if (position >= segment.Bytes)
             {
-                throw new LogDamageException(new LogDamage(segment.Path, 0, $"no batch has the offset {from}"));
+                reader.RequireNoBatch(from, limit);
             }
 
             for (Offset? next = null; position < segment.Bytes;)
@@ -172,11 +172,14 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
         return null;
     }
 
-    /// <summary>The last entry of the time index before a time. If its batch does not have that time, the index is rebuilt once.</summary>
+    /// <summary>
+    /// The last entry of the time index before a time. If its batch does not have that time, a closed index is rebuilt once. An open one
+    /// may have been loaded from a file too, and is not used then.
+    /// </summary>
     private TimeEntry? FindTimeEntryBefore(long timestampMs, Segment segment, SegmentReader reader, ref SegmentWindow window)
     {
         TimeEntry? earlier = indexes.EntriesOf(segment).FloorByTime(timestampMs - 1);
-        if (earlier is not { } entry || segment.Index.IsOpen)
+        if (earlier is not { } entry)
         {
             return earlier;
         }
@@ -191,7 +194,7 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
             }
         }
 
-        return indexes.Rebuild(segment).FloorByTime(timestampMs - 1);
+        return segment.Index.IsOpen ? null : indexes.Rebuild(segment).FloorByTime(timestampMs - 1);
     }
 
     /// <summary>Also for a batch that is only passed, because a damaged header could hide the match.</summary>

@@ -70,12 +70,25 @@ internal sealed class RecoveredTail(RecoveringLog log)
             Segment segment = log.Segments[i];
             if (i == log.Segments.Count - 1 && !segment.IsClosed)
             {
+                ReadLastByte(segment);
                 segment.SetFileBytes(Math.Max(segment.Bytes, segmentBytes));
             }
             else if (!segment.IsClosed)
             {
                 segment.Close();
             }
+        }
+    }
+
+    /// <summary>
+    /// To extend a file, the kernel reads its last block. A bad sector there must fail a read, which quarantines the log, and not a write,
+    /// which ends the process.
+    /// </summary>
+    private static void ReadLastByte(Segment segment)
+    {
+        if (segment.Bytes > 0)
+        {
+            _ = segment.File.Read(segment.Bytes - 1, stackalloc byte[1]);
         }
     }
 }

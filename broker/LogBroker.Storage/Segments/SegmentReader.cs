@@ -30,6 +30,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
             long start = Find(ref window, from);
             if (start >= end)
             {
+                RequireNoBatch(from, limit);
                 return false;
             }
 
@@ -121,7 +122,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
     /// Fills a slice with the entries after a position, including epoch markers. False when the segment ends there. The first entry may be
     /// an empty batch that spans the position: a replica that has its beginning appends the rest.
     /// </summary>
-    public bool TryFillEntries(SegmentSlice slice, LogPosition from, int bytesMax)
+    public bool TryFillEntries(SegmentSlice slice, LogPosition from, Offset logEnd, int bytesMax)
     {
         LogEpochs epochs = indexes.Epochs;
         long end = segment.Bytes;
@@ -131,6 +132,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
             long start = SkipEntries(ref window, from, end);
             if (start >= end)
             {
+                RequireNoBatch(from.Offset, logEnd);
                 return false;
             }
 
@@ -152,6 +154,10 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
                 {
                     bool startsInEmpty = position == start && EmptyBatch.CanCutFront(batch, next);
                     CheckOrder(batch, position, startsInEmpty ? batch.BaseOffset : next, epochs.At(batch.BaseOffset));
+                }
+                else if (batch.BaseOffset > next)
+                {
+                    throw Damaged(position, $"the epoch marker is at offset {batch.BaseOffset}, expected {next}");
                 }
 
                 Offset batchEnd = batch.NextOffset;
@@ -254,6 +260,17 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
         }
 
         return batch;
+    }
+
+    /// <summary>A damaged base offset can hide a segment's last batch, and a reader would wait for it for ever.</summary>
+    /// <param name="offset">An offset that no batch of the file holds.</param>
+    /// <param name="published">An offset that the log had reached before the file was searched.</param>
+    public void RequireNoBatch(Offset offset, Offset published)
+    {
+        if (offset < Offset.Min(published, segment.NextOffset))
+        {
+            throw Damaged(0, $"no batch has the offset {offset}");
+        }
     }
 
     private void CheckBytes(ref SegmentWindow window, uint expected, long position, int totalBytes)

@@ -70,7 +70,8 @@ public sealed class DamageTests
             string file = world.Disk.AllFiles.Single(f => f.EndsWith(".log", StringComparison.Ordinal));
             world.Disk.Corrupt(file, bytes => bytes[at] ^= (byte)(1 << (bit % 8)));
             Result<TimestampHit?> found = world.Log.FindTimestamp(2_000, new Offset(3));
-            Assert.True(found.IsOk ? found.Value == new TimestampHit(new Offset(1), 2_000) : world.Log.CloseReason is not null, $"bit {bit}");
+            bool isRight = found.IsOk ? found.Value == new TimestampHit(new Offset(1), 2_000) : world.Log.CloseReason is not null;
+            Assert.True(isRight, $"bit {bit}");
         }
 
         static byte[] Batch(long timestampMs)
