@@ -165,7 +165,9 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _messages.On<CopiesResponseMessage>((_, message) => _copies.OnResponse(message.Frame));
 
         // Scrubbing.
-        _scrubber = new Scrubber(new ScrubParts(threads, _scans, cluster, _copies, states), env, settings.ScrubPeriodMs, waits, watches);
+        var scrubParts = new ScrubParts(threads, _scans, cluster, _copies, states);
+        _scrubber = new Scrubber(scrubParts, env, settings.ScrubPeriodMs, waits, watches);
+        Plugins.Add(new ScrubBeforeRemoval(scrubParts));
 
         // Requests of clients, and those that other nodes forward.
         var imports = new MirrorImports(cluster, env.Budget, barrier);

@@ -31,7 +31,7 @@ internal sealed class CopyClient(ReplicaEnvironment env)
         var refusals = new Dictionary<NodeId, CopiesResponse>();
         foreach (NodeId node in sources.Where(env.Peers.IsReachable))
         {
-            if (await Request(node, id, wanted) is not { HasReplica: true } response)
+            if (await Request(node, id, new() { Epoch = wanted.Epoch.Value, Offset = wanted.Offset.Value }) is not { HasReplica: true } response)
             {
                 continue;
             }
@@ -45,6 +45,23 @@ internal sealed class CopyClient(ReplicaEnvironment env)
         }
 
         return new CopySearch(wanted, Found: null, refusals);
+    }
+
+    /// <summary>The node whose segments have no damage for the longest part of a range, from its beginning on; null if none has.</summary>
+    public async Task<CleanReplica?> FindClean(PartitionId id, Offset from, Offset until, NodeId[] sources)
+    {
+        CleanReplica? best = null;
+        foreach (NodeId node in sources.Where(env.Peers.IsReachable))
+        {
+            Offset cleanUntil = await Verify(node, id, from, until);
+            best = cleanUntil > (best?.Until ?? from) ? new CleanReplica(node, cleanUntil) : best;
+            if (cleanUntil >= until)
+            {
+                break;
+            }
+        }
+
+        return best;
     }
 
     /// <summary>Says why a search has found no copy.</summary>
@@ -63,20 +80,32 @@ internal sealed class CopyClient(ReplicaEnvironment env)
 
     public void Stop() => _requests.Stop();
 
-    private Task<CopiesResponse?> Request(NodeId node, PartitionId partition, LogPosition wanted)
+    /// <summary>Only whole segments count, because a misplaced block shows only at its edges.</summary>
+    private async Task<Offset> Verify(NodeId node, PartitionId id, Offset from, Offset until)
+    {
+        Offset cleanUntil = from;
+        var request = new CopiesRequest { Verifies = true, FromSegmentStart = true, Offset = from.Value };
+        while (cleanUntil < until && await Request(node, id, request) is { VerifiedUntil: > 0 } response)
+        {
+            cleanUntil = response.EndsSegment ? new Offset(response.VerifiedUntil) : cleanUntil;
+            request = new CopiesRequest { Verifies = true, Offset = response.VerifiedUntil };
+        }
+
+        return cleanUntil;
+    }
+
+    private Task<CopiesResponse?> Request(NodeId node, PartitionId partition, CopiesRequest request)
     {
         Guid id = env.Self.Settings.NewId();
-        var request = new CopiesRequest
-        {
-            RequestId = id.ToBytes(),
-            TopicId = partition.Topic.Value.ToBytes(),
-            Index = partition.Index,
-            Epoch = wanted.Epoch.Value,
-            Offset = wanted.Offset.Value,
-        };
+        request.RequestId = id.ToBytes();
+        request.TopicId = partition.Topic.Value.ToBytes();
+        request.Index = partition.Index;
         return _requests.Call(id, node, ResponseMs, () => env.Peers.Send(node, new CopiesRequestMessage(request)), CancellationToken.None);
     }
 }
+
+/// <summary>A replica whose segments have no damage up to an offset.</summary>
+internal sealed record CleanReplica(NodeId Node, Offset Until);
 
 /// <summary>The result of asking the other replicas for a batch.</summary>
 /// <param name="Wanted">The batch's epoch, and one of its offsets.</param>

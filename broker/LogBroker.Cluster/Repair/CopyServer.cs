@@ -36,7 +36,9 @@ internal sealed class CopyServer(ReplicaEnvironment env, IBrokerThreads threads,
 
         try
         {
-            return Read(partition, hosted.Replica, new LogPosition(new Epoch(request.Epoch), new Offset(request.Offset)));
+            return request.Verifies
+                ? Verify(SourceOf(partition, hosted.Replica), request)
+                : Read(partition, hosted.Replica, new LogPosition(new Epoch(request.Epoch), new Offset(request.Offset)));
         }
         catch (DiskException)
         {
@@ -44,12 +46,20 @@ internal sealed class CopyServer(ReplicaEnvironment env, IBrokerThreads threads,
         }
     }
 
+    private ICopySource SourceOf(PartitionInfo partition, PartitionReplica? open) =>
+        open?.Log.AsCopySource() ?? logs.Of(partition).AsCopySource();
+
+    private static CopiesResponse? Verify(ICopySource source, CopiesRequest request) =>
+        source.Verify(new Offset(request.Offset), request.FromSegmentStart) is { } verified
+            ? new CopiesResponse { HasReplica = true, VerifiedUntil = verified.Until.Value, EndsSegment = verified.EndsSegment }
+            : null;
+
     private CopiesResponse Read(PartitionInfo partition, PartitionReplica? open, LogPosition wanted)
     {
         // The vote first: a replica that gets it meanwhile also gets the entries that it lacked.
         bool hasVote = open?.HasFullVote ?? logs.HasFullVote(partition);
         Offset highWatermark = open?.Log.Bounds.HighWatermark ?? Offset.Zero;
-        BatchCopies copies = open?.Log.ReadCopies(wanted) ?? logs.Of(partition).ReadCopies(wanted);
+        BatchCopies copies = SourceOf(partition, open).Read(wanted);
         ReplicaView? view = open?.View;
         var marker = new byte[copies.FirstBatchMarker?.Length ?? 0];
         copies.FirstBatchMarker?.WriteTo(marker);

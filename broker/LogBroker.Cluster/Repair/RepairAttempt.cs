@@ -6,7 +6,7 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// One attempt to repair a quarantined replica. It takes copies of the damaged batches from any replica. Without a copy, it deletes only
+/// One attempt to repair a quarantined replica. It rewrites the damaged segment from other replicas. Without a copy, it deletes only
 /// on the evidence that R21, R57 and R66 in docs/internals/replication.md name, and otherwise waits. Throws the disk's failures.
 /// </summary>
 /// <param name="parts">The node.</param>
@@ -28,6 +28,7 @@ internal sealed class RepairAttempt(
 
     // Loaded once, on the thread of the scans, because the state store may be closed at any other time.
     private Epoch? _storedEpoch;
+    private Offset _start;
     private Offset _highWatermark;
     private RepairWitnesses _witnesses = null!;
 
@@ -39,6 +40,18 @@ internal sealed class RepairAttempt(
     public async Task<bool> Run()
     {
         await parts.Files.Run(replica, LoadState);
+        try
+        {
+            return await TryRepair();
+        }
+        catch (DiskFullException e)
+        {
+            return await Wait(e.Message);
+        }
+    }
+
+    private async Task<bool> TryRepair()
+    {
         if (await parts.Files.Run(replica, () => damage is UnreadableFile ? _log.CanRead(damage.File) : _log.HasDeleted(damage)))
         {
             return true;
@@ -83,6 +96,7 @@ internal sealed class RepairAttempt(
     private void LoadState()
     {
         _storedEpoch = parts.Logs.StoredEpochOf(replica.Id);
+        _start = _log.LoadStart();
         _highWatermark = HardStateStore.LoadHighWatermark(Env.Logs.State, replica.Id);
         _witnesses = new RepairWitnesses(Env, partition, others, _storedEpoch, _log.LoadEpochs());
     }
@@ -99,18 +113,29 @@ internal sealed class RepairAttempt(
         try
         {
             Offset superseded = Offset.Zero;
+            CleanReplica? clean = await parts.Copies.FindClean(replica.Id, repair.Next, repair.End, _sources);
+            repair.PreferCopies(repair.Next, clean?.Until ?? repair.Next);
             while (!repair.IsComplete)
             {
                 await parts.Files.Run(replica, () => repair.Advance());
-                if (repair.Wanted is { } wanted)
+                if (repair.Wanted is not { } wanted)
                 {
-                    CopySearch search = await parts.Copies.Search(replica.Id, wanted, _sources, repair.TryTakeCopies);
-                    if (search.Found is not { } found)
-                    {
-                        return search;
-                    }
+                    continue;
+                }
 
+                NodeId[] sources = repair.PrefersCopy ? [clean!.Node] : _sources;
+                CopySearch search = await parts.Copies.Search(replica.Id, wanted, sources, repair.TryTakeCopies);
+                if (search.Found is { } found)
+                {
                     superseded = Offset.Max(superseded, new Offset(found.SupersededUpto));
+                }
+                else if (repair.PrefersCopy)
+                {
+                    repair.PreferCopies(NextOffsetOf(clean!, search), clean!.Until);
+                }
+                else
+                {
+                    return search;
                 }
             }
 
@@ -127,6 +152,15 @@ internal sealed class RepairAttempt(
             }
         }
     }
+
+    /// <summary>Where a clean replica can help again after it has sent no copy: at its log start, or nowhere in another history.</summary>
+    /// <exception cref="OperationCanceledException">It has failed since it was verified, so the next attempt chooses again.</exception>
+    private static Offset NextOffsetOf(CleanReplica clean, CopySearch search) => search.Refusals.GetValueOrDefault(clean.Node) switch
+    {
+        { } trimmed when trimmed.Start > search.Wanted.Offset.Value => new Offset(trimmed.Start),
+        { LacksBatch: true } or { Batches.IsEmpty: false } => clean.Until,
+        _ => throw new OperationCanceledException(),
+    };
 
     /// <summary>R65: the index forgets the aborts that compaction has passed, and would show a copy of one as committed.</summary>
     private StateBatch ChangesOfState(SegmentRepair repair)
@@ -192,11 +226,11 @@ internal sealed class RepairAttempt(
                 await parts.Files.Run(replica, () => Reset(reset!.Value, WithProducersOf(voter!)));
                 return true;
             case RepairAction.Truncate:
-                return await TryTruncate(batch) || Wait(why);
+                return await TryTruncate(batch) || await Wait(why);
             case RepairAction.Refetch:
                 return await TryRefetch(why);
             default:
-                return Wait(why);
+                return await Wait(why);
         }
     }
 
@@ -249,7 +283,7 @@ internal sealed class RepairAttempt(
     {
         if (_witnesses.ConfirmedLeader is not { } leader)
         {
-            return Wait(whyWaiting);
+            return await Wait(whyWaiting);
         }
 
         await parts.Files.Run(replica, () =>
@@ -260,10 +294,32 @@ internal sealed class RepairAttempt(
         return true;
     }
 
-    private bool Wait(string why)
+    /// <summary>Returns true if a deletion has ended the wait.</summary>
+    private async Task<bool> Wait(string why)
     {
         parts.Waits.Begin(replica.Hosted, partition.Name, why);
-        return false;
+        NodeId[] trimmed = parts.Copies.SourcesAmong(partition, others.Where(other => other.CanVote && other.State.Start > _start.Value));
+        if (trimmed.Length == 0 || partition.IsMetadata || damage is MissingSegments)
+        {
+            return false;
+        }
+
+        CopySearch search = await parts.Copies.Search(replica.Id, new LogPosition(Epoch.None, _start), trimmed, accepts: _ => false);
+        return _witnesses.VoterThatDeleted(search) is { } voter && await parts.Files.Run(replica, () => DeleteAs(voter));
+    }
+
+    /// <summary>Follows a voter's trims and retention, which frees space and needs none. True if the damaged segment is gone.</summary>
+    private bool DeleteAs(CopiesResponse voter)
+    {
+        Offset start = Compare(voter).Start;
+        if (start <= _start || parts.Logs.IsRecoveryDue(partition))
+        {
+            return false;
+        }
+
+        _log.AdoptStart(start, WithProducersOf(voter));
+        _log.DeleteSegmentsBeforeStart();
+        return _log.HasDeleted(damage);
     }
 }
 

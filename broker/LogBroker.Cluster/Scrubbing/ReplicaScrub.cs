@@ -33,6 +33,9 @@ internal sealed class ReplicaScrub(ScrubParts parts, PartitionReplica replica, O
     /// <summary>True if it has ended by quarantining the replica.</summary>
     public bool HasQuarantined { get; private set; }
 
+    /// <summary>True if it has left damage of which another replica has, or may have, an intact copy.</summary>
+    public bool NeedsOtherReplicas { get; private set; }
+
     /// <summary>Damage in the segment at this offset has come back after a repair, so another one would not help.</summary>
     public Offset? RepairedAt { get; init; }
 
@@ -80,6 +83,7 @@ internal sealed class ReplicaScrub(ScrubParts parts, PartitionReplica replica, O
         CopySearch search = await parts.Copies.Search(Id, wanted, sources, segment.TryTakeCopies);
         if (search.Found is null && segment.IsCurrent)
         {
+            NeedsOtherReplicas |= !others.All(search.Refusals.ContainsKey);
             Keep(segment, wanted.Offset, parts.Copies.Explain(Partition, search));
         }
     }
@@ -88,6 +92,7 @@ internal sealed class ReplicaScrub(ScrubParts parts, PartitionReplica replica, O
     {
         // The retry begins here: at the first record that is not deleted, or earlier if only deleted ones are damaged.
         Offset first = Offset.Min(Offset.Max(Next, replica.Log.Bounds.LogStart), segment.LastDamaged ?? segment.End);
+        NeedsOtherReplicas |= segment.Damage is not null;
         if (segment.Damage is null)
         {
             End(segment, damagedAt: null);

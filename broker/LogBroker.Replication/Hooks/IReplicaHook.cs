@@ -46,6 +46,9 @@ internal interface IReplicaHook
     /// <summary>Called on the leader before retention advances the log start. Returns how far it may go.</summary>
     Offset LimitRetention(Offset wanted) => wanted;
 
+    /// <summary>Called on a leader that stays, until it returns true, before a change that only removes replicas begins (R38).</summary>
+    bool MayRemoveReplicas(long reassignmentId) => true;
+
     /// <summary>Called at the interval of retention checks.</summary>
     void Maintain() { }
 

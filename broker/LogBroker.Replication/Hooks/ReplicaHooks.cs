@@ -22,6 +22,8 @@ internal sealed class ReplicaHooks
 
     public Offset LimitRetention(Offset wanted) => _hooks.Aggregate(wanted, static (start, hook) => hook.LimitRetention(start));
 
+    public bool MayRemoveReplicas(long reassignmentId) => Array.TrueForAll(_hooks, hook => hook.MayRemoveReplicas(reassignmentId));
+
     public void Add(IReplicaHook hook) => _hooks = [.. _hooks, hook];
 
     /// <summary>Adds a check; call before the first poll.</summary>

@@ -19,6 +19,9 @@ internal enum MoveCause
 
     /// <summary>The target nodes have no majority without a current voter that is unreachable or out of sync.</summary>
     VoterOutOfSync,
+
+    /// <summary>The change adds no replica, and the leader has not verified its own yet.</summary>
+    Scrubbing,
     Transferring,
     Changing,
     Reporting,
@@ -96,6 +99,8 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
         MoveCause.LearnerNotReady => $"node {node} has the log, and is about to get its vote and the last records",
         MoveCause.VoterOutOfSync => $"the nodes {FormatNodes(target.Nodes)} have no majority without node {node}, which is "
             + (replica.Env.Peers.IsReachable(node) ? "not in sync" : "unreachable"),
+        MoveCause.Scrubbing => $"node {replica.Self.Id} scrubs its replica before others are deleted; it waits for the repair of any "
+            + "damage that `logbroker cluster health` shows",
         MoveCause.Transferring => $"leadership is being transferred to node {node}",
         MoveCause.Changing => $"the voters are being changed to {FormatNodes(target.Nodes)}",
         _ => $"the voters are {FormatNodes(target.Nodes)}; the controller is being notified",

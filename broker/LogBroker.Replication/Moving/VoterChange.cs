@@ -171,11 +171,29 @@ internal sealed class VoterChange
             return obstacle;
         }
 
+        if (target.Nodes.All(sets.Voters.Contains))
+        {
+            return Shrink(sets, target, readiness, nowMs);
+        }
+
         bool transfers = !target.Nodes.Contains(_replica.Self.Id) && _lastTransfer.Epoch != _replica.Core.Epoch;
         NodeId successor = transfers ? target.Nodes.FirstOrDefault(n => readiness.IsInSync(n) && MayLead(n), NodeId.None) : NodeId.None;
         return successor != NodeId.None
             ? TransferTo(successor, nowMs)
             : Renew(new VoterLists(sets.Voters, target.Nodes, target.ReassignmentId));
+    }
+
+    /// <summary>Starts a change that adds no replica. No copy verifies the log then, so a leader that stays scrubs its own (R38).</summary>
+    private (MoveCause, NodeId) Shrink(VoterLists sets, ReplicaAssignment target, TargetReadiness readiness, long nowMs)
+    {
+        if (!target.Nodes.Contains(_replica.Self.Id))
+        {
+            return TransferToOneOf(target.Nodes.Where(readiness.IsInSync), nowMs);
+        }
+
+        return _replica.Hooks.MayRemoveReplicas(target.ReassignmentId)
+            ? Renew(new VoterLists(sets.Voters, target.Nodes, target.ReassignmentId))
+            : (MoveCause.Scrubbing, NodeId.None);
     }
 
     /// <summary>Leaves a joint configuration for the target, or else for the old set. The leader must be in that set (R33).</summary>
@@ -193,17 +211,21 @@ internal sealed class VoterChange
             return Renew(next);
         }
 
+        // A new node was ready a moment ago, even if it lacks the marker so far. A voter that stays may be far behind.
+        return TransferToOneOf(
+            next.Voters.Where(n => _replica.Core.FindPeer(n)?.MatchOffset is not null || !sets.Voters.Contains(n)), nowMs);
+    }
+
+    /// <summary>After a failed transfer it pauses, and prefers another node.</summary>
+    private (MoveCause, NodeId) TransferToOneOf(IEnumerable<NodeId> nodes, long nowMs)
+    {
         bool hasFailed = _lastTransfer.Epoch == _replica.Core.Epoch;
         if (hasFailed && nowMs - _lastTransfer.AtMs < TransferRetryMs)
         {
             return (MoveCause.Changing, NodeId.None);
         }
 
-        // A new node was ready a moment ago, even if it lacks the marker so far. A voter that stays may be far behind.
-        NodeId successor = next.Voters
-            .Where(n => MayLead(n) && (_replica.Core.FindPeer(n)?.MatchOffset is not null || !sets.Voters.Contains(n)))
-            .OrderBy(n => hasFailed && n == _lastTransfer.To)
-            .FirstOrDefault(NodeId.None);
+        NodeId successor = nodes.Where(MayLead).OrderBy(n => hasFailed && n == _lastTransfer.To).FirstOrDefault(NodeId.None);
         return successor == NodeId.None ? (MoveCause.Changing, NodeId.None) : TransferTo(successor, nowMs);
     }
 

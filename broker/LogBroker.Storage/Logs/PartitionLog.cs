@@ -225,9 +225,8 @@ public sealed class PartitionLog : IDisposable
     /// <returns>A slice to dispose; or OffsetOutOfRange, or PartitionQuarantined.</returns>
     public Result<LogSlice> ReadEntries(LogPosition position, int bytesMax) => _reader.ReadEntries(position, bytesMax);
 
-    /// <summary>Reads the batch with an epoch and an offset, and some after it, for another replica. May block. Any thread.</summary>
-    /// <exception cref="DiskException">The directory could not be listed, or the process is at a limit.</exception>
-    public BatchCopies ReadCopies(LogPosition wanted) => new CopySource(Env, Id, Directory, Epochs, Bounds.End, _log.Map).Read(wanted);
+    /// <summary>What another replica's repair can copy of this log now. Any thread.</summary>
+    public ICopySource AsCopySource() => new CopySource(Env, Id, Directory, Epochs, Bounds.End, _log.Map);
 
     /// <summary>
     /// Begins to verify the segment that holds an offset, or the log start. Null if nothing from there up to <paramref name="until"/> is

@@ -48,12 +48,12 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
     /// <summary>The epoch markers before the checkpoint; none without a checkpoint. Only reads.</summary>
     public LogEpochs LoadEpochs() => RecoveryCheckpoint.Load(env.State, id)?.Epochs ?? LogEpochs.None;
 
-    /// <summary>As <see cref="PartitionLog.ReadCopies"/>, for the part before the checkpoint. Only reads, on any thread.</summary>
-    public BatchCopies ReadCopies(LogPosition wanted)
+    /// <summary>As <see cref="PartitionLog.AsCopySource"/>, for the part before the checkpoint. Only reads, on any thread.</summary>
+    public ICopySource AsCopySource()
     {
         RecoveryCheckpoint? checkpoint = RecoveryCheckpoint.Load(env.State, id);
         Offset end = checkpoint?.Position.Offset ?? Offset.Zero;
-        return new CopySource(env, id, directory, checkpoint?.Epochs ?? LogEpochs.None, end, segments: null).Read(wanted);
+        return new CopySource(env, id, directory, checkpoint?.Epochs ?? LogEpochs.None, end, segments: null);
     }
 
     /// <summary>As much of another replica's log start as this log is known to have the same records for (R26). Only reads.</summary>
@@ -76,6 +76,20 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
     {
         StoredLogStart.Put(batch, id, LoadEpochs().RepeatedMarkerAt(start));
         env.StoreState(batch, "log start of a damaged partition");
+    }
+
+    /// <summary>The stored log start. Only reads.</summary>
+    public Offset LoadStart() => StoredLogStart.Load(env.State, id)?.Start ?? Offset.Zero;
+
+    /// <summary>Deletes the segments that end before the stored log start, as the next opening would.</summary>
+    public void DeleteSegmentsBeforeStart()
+    {
+        RepairedSegment.Complete(_files);
+        List<Offset> baseOffsets = [.. ListBases()];
+        if (baseOffsets is [var first, ..] && first < LoadStart())
+        {
+            new RecoveredStart(new RecoveringLog(env, id, directory, config), requiresStart: true).Find(baseOffsets);
+        }
     }
 
     /// <summary>
@@ -145,7 +159,7 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
     /// </summary>
     public Offset LoadDeletedBefore()
     {
-        Offset start = Offset.Max(StoredLogStart.Load(env.State, id)?.Start ?? Offset.Zero, LoadStartFile());
+        Offset start = Offset.Max(LoadStart(), LoadStartFile());
         bool passesMissing = start > Offset.Zero && start == StoredLogStart.LoadMissingBefore(env.State, id);
         return passesMissing ? StoredLogStart.LoadDeletedBefore(env.State, id) : start;
     }

@@ -14,6 +14,25 @@ public sealed record BatchCopies(ReadOnlyMemory<byte> Batches, bool LacksBatch, 
     public EpochRow? FirstBatchMarker { get; init; }
 }
 
+/// <summary>One step of verifying a log for another replica has found no damage.</summary>
+/// <param name="Until">The offset at which the next step begins.</param>
+/// <param name="EndsSegment">True if a segment, or the log, ends there.</param>
+public readonly record struct VerifiedBatches(Offset Until, bool EndsSegment);
+
+/// <summary>A log as it is now, for the repair of another replica. Its calls may block, and change nothing. Any thread.</summary>
+public interface ICopySource
+{
+    /// <summary>Reads the batch with an epoch and an offset, and some after it.</summary>
+    /// <exception cref="DiskException">The directory could not be listed, or the process is at a limit.</exception>
+    BatchCopies Read(LogPosition wanted);
+
+    /// <summary>Verifies a step's worth of the segment that holds an offset, or the log start. Null at damage, and at the end.</summary>
+    /// <param name="offset">The offset.</param>
+    /// <param name="isFromSegmentStart">False to begin at the offset.</param>
+    /// <exception cref="DiskException">The directory could not be listed, or the process is at a limit.</exception>
+    VerifiedBatches? Verify(Offset offset, bool isFromSegmentStart);
+}
+
 /// <summary>
 /// Reads copies of batches from a log that is open or closed, intact or damaged (R64 in docs/internals/replication.md). Damage does not
 /// quarantine the log, and its files may change meanwhile. Changes nothing.
@@ -25,11 +44,10 @@ public sealed record BatchCopies(ReadOnlyMemory<byte> Batches, bool LacksBatch, 
 /// <param name="end">The end of the log, or of its part before the checkpoint.</param>
 /// <param name="segments">The segments of an open log; null for a closed one, which may go on after <paramref name="end"/>.</param>
 internal sealed class CopySource(LogEnvironment env, PartitionId id, string directory, LogEpochs epochs, Offset end, SegmentMap? segments)
+    : ICopySource
 {
     private const int BytesMax = 1024 * 1024;
 
-    /// <summary>Reads the batch with an epoch and an offset.</summary>
-    /// <exception cref="DiskException">The directory could not be listed, or the process is at a limit.</exception>
     public BatchCopies Read(LogPosition wanted)
     {
         bool isKnown = wanted.Offset < end && epochs.Markers is [var first, ..] && first.Start <= wanted.Offset;
@@ -44,6 +62,33 @@ internal sealed class CopySource(LogEnvironment env, PartitionId id, string dire
         return wanted.Offset < start.Start
             ? new BatchCopies(default, LacksBatch: false, start.Position, superseded) { FirstBatchMarker = FindFirstBatchMarker(start) }
             : new BatchCopies(batches, lacksBatch, start.Position, superseded);
+    }
+
+    public VerifiedBatches? Verify(Offset offset, bool isFromSegmentStart)
+    {
+        Offset held = Offset.Max(offset, StoredLogStart.Load(env.State, id)?.Start ?? Offset.Zero);
+        Offset[] bases = SegmentName.ListBases(env.Disk, directory);
+        Offset baseOffset = bases.LastOrDefault(candidate => candidate <= held, Offset.None);
+        if (baseOffset == Offset.None || held >= end)
+        {
+            return null;
+        }
+
+        Offset until = Offset.Min(end, bases.FirstOrDefault(next => next > baseOffset, end));
+        Offset from = isFromSegmentStart ? baseOffset : Offset.Max(offset, baseOffset);
+        using var file = new FileWindow(env, SegmentName.PathOf(directory, baseOffset, SegmentName.Log));
+        var intact = new IntactBatches(file, baseOffset, epochs, () => IndexOf(baseOffset));
+        for (long bytes = 0; from < until && bytes < SegmentCheck.StepBytesMax; bytes += intact.Current.Length)
+        {
+            if (!intact.TryFind(from) || intact.Damage is not null)
+            {
+                return null;
+            }
+
+            from = new RecordBatch(intact.Current.Span).NextOffset;
+        }
+
+        return new VerifiedBatches(Offset.Min(from, until), EndsSegment: from >= until);
     }
 
     /// <summary>A trim may put the start inside a batch, where no empty log can begin.</summary>

@@ -45,6 +45,9 @@ public abstract class SegmentCheck
     /// <summary>The offset of the last batch so far that the segment's file does not have intact, or null.</summary>
     public Offset? LastDamaged { get; private set; }
 
+    /// <summary>True if the next batch must be a copy, even if the segment's file has an intact one.</summary>
+    public virtual bool PrefersCopy => false;
+
     private protected LogEpochs Epochs { get; }
 
     /// <summary>Damage before this offset needs no copy, because those records are deleted.</summary>
@@ -63,9 +66,15 @@ public abstract class SegmentCheck
             long bytes = 0;
             while (!IsComplete && Wanted is null && bytes < bytesMax)
             {
-                if (_own.TryFind(Next) && Fits(new RecordBatch(_own.Current.Span)))
+                if (PrefersCopy)
                 {
-                    bytes += Pass(new RecordBatch(_own.Current.Span), isCopy: false);
+                    bytes += PassCopy();
+                    continue;
+                }
+
+                if (TryFindOwn(out RecordBatch own))
+                {
+                    bytes += Pass(own, isCopy: false);
                     continue;
                 }
 
@@ -74,14 +83,9 @@ public abstract class SegmentCheck
                 {
                     Next = Offset.Min(LogStart, End);
                 }
-                else if (TryFindCopy(out RecordBatch copy))
-                {
-                    _own.OnCopied(copy);
-                    bytes += Pass(copy, isCopy: true);
-                }
                 else
                 {
-                    Wanted = new LogPosition(Epochs.At(Next), Next);
+                    bytes += PassCopy();
                 }
             }
 
@@ -108,6 +112,37 @@ public abstract class SegmentCheck
     /// <summary>Called for each batch, with <see cref="Next"/> after it. Only an empty range may extend past that.</summary>
     private protected virtual void OnBatch(RecordBatch batch, bool isCopy)
     {
+    }
+
+    /// <summary>True if an intact batch of the segment's file stays, although a copy is preferred.</summary>
+    private protected virtual bool KeepsOwn(RecordBatch own, RecordBatch copy) => true;
+
+    /// <summary>Looks at the wanted batch again, because <see cref="PrefersCopy"/> has changed.</summary>
+    private protected void ForgetWanted() => Wanted = null;
+
+    /// <summary>Without a copy, it sets <see cref="Wanted"/> and returns 0.</summary>
+    private int PassCopy()
+    {
+        if (!TryFindCopy(out RecordBatch copy))
+        {
+            Wanted = new LogPosition(Epochs.At(Next), Next);
+            return 0;
+        }
+
+        if (PrefersCopy && TryFindOwn(out RecordBatch own) && KeepsOwn(own, copy))
+        {
+            return Pass(own, isCopy: false);
+        }
+
+        _own.OnCopied(copy);
+        return Pass(copy, isCopy: true);
+    }
+
+    private bool TryFindOwn(out RecordBatch own)
+    {
+        bool isFound = _own.TryFind(Next);
+        own = isFound ? new RecordBatch(_own.Current.Span) : default;
+        return isFound && Fits(own);
     }
 
     private int Pass(RecordBatch batch, bool isCopy)

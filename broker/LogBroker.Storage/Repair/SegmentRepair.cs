@@ -26,6 +26,7 @@ public sealed class SegmentRepair : SegmentCheck
     private Offset _next;
     private long _maxTimestampMs = -1;
     private Offset _compactedCopiesEnd = Offset.Zero;
+    private (Offset From, Offset Until, long BytesMax) _preferred;
 
     private SegmentRepair(RecoveringLog log, RecoveryCheckpoint checkpoint, Offset baseOffset, Offset start, Offset end, bool truncates)
         : base(WindowOf(log, baseOffset), baseOffset, checkpoint.Epochs, () => IndexOf(log, baseOffset), Offset.Max(baseOffset, start), end)
@@ -44,7 +45,12 @@ public sealed class SegmentRepair : SegmentCheck
     public int CopiedBatches { get; private set; }
 
     /// <summary>True if a copy may be a batch that this replica's compaction had removed, such as an aborted one.</summary>
-    public bool UndoesCompaction => CopiedBatches > 0 && (_log.Config.IsCompacted || CleanedUpto > Offset.Zero);
+    public bool UndoesCompaction => CopiedBatches > 0 && MayBeCompacted;
+
+    public override bool PrefersCopy =>
+        Next >= _preferred.From && Next < _preferred.Until && _writtenBytes + _pending.WrittenCount < _preferred.BytesMax;
+
+    private bool MayBeCompacted => _log.Config.IsCompacted || CleanedUpto > Offset.Zero;
 
     private LogEnvironment Env => _log.Env;
 
@@ -60,6 +66,16 @@ public sealed class SegmentRepair : SegmentCheck
         using IDiskFile file = OpenTemporary();
         WritePending(file);
         return bytes;
+    }
+
+    /// <summary>
+    /// Takes a range of offsets from a replica that has no damage there, because a misplaced or stale block has intact batches too. It
+    /// stops early if that replica has compacted so much less that the rest of this segment might not fit an index.
+    /// </summary>
+    public void PreferCopies(Offset from, Offset until)
+    {
+        _preferred = (from, until, BytesMax - StoredBytes(_checkpoint, Base));
+        ForgetWanted();
     }
 
     /// <summary>Deletes the temporary file of a repair that cannot be completed now.</summary>
@@ -118,7 +134,8 @@ public sealed class SegmentRepair : SegmentCheck
             return null;
         }
 
-        long bytes = baseOffset == checkpoint.FileBase ? checkpoint.FileBytes : checkpoint.InfoOf(baseOffset)?.Bytes ?? 0;
+        Offset end = EndOf(log, checkpoint, baseOffset);
+        long bytes = start < end ? StoredBytes(checkpoint, baseOffset) : 0; // deleted records become empty batches
         string temporary = SegmentName.PathOf(log.Directory, baseOffset, SegmentName.Repaired);
         log.Env.Disk.DeleteFile(temporary);
         if (!log.Env.Space.FitsInHeadroom(bytes))
@@ -126,7 +143,6 @@ public sealed class SegmentRepair : SegmentCheck
             throw new DiskFullException($"repair of {bytes} bytes into", temporary, 0);
         }
 
-        Offset end = EndOf(log, checkpoint, baseOffset);
         Invariant.Require(truncateAt is not { } at || (at >= baseOffset && at >= start && at < end));
         log.Env.Disk.Open(temporary, DiskAccess.CreateNew).Dispose();
         return new SegmentRepair(log, checkpoint, baseOffset, start, truncateAt ?? end, truncates: truncateAt is not null);
@@ -157,6 +173,13 @@ public sealed class SegmentRepair : SegmentCheck
             }
         }
     }
+
+    /// <summary>Only compaction turns records into an empty batch.</summary>
+    private protected override bool KeepsOwn(RecordBatch own, RecordBatch copy) =>
+        own.Bytes.SequenceEqual(copy.Bytes) || (copy.IsEmpty && !own.IsEmpty && !MayBeCompacted);
+
+    private static long StoredBytes(RecoveryCheckpoint checkpoint, Offset baseOffset) =>
+        baseOffset == checkpoint.FileBase ? checkpoint.FileBytes : checkpoint.InfoOf(baseOffset)?.Bytes ?? 0;
 
     private static bool HeadersLeadTo(IDiskFile file, long end)
     {

@@ -124,10 +124,17 @@ internal sealed class AccidentScript(Script script) : IDisposable
     /// <summary>Flips a bit in one of the records that <see cref="Write(int)"/> has numbered. The node does not notice yet.</summary>
     public void Damage(int node, int record)
     {
+        (SimFile file, int at) = Find(node, record);
+        file.Flip(at, 1);
+    }
+
+    /// <summary>The file of one of the records that <see cref="Write(int)"/> has numbered, and the byte of its value.</summary>
+    public (SimFile File, int At) Find(int node, int record)
+    {
         byte[] value = Encoding.UTF8.GetBytes($"record-{record} ");
         SimFile[] files = [.. Segments(node).Select(path => Node(node).Disk.PeekFile(path)!)];
         SimFile file = Assert.Single(files, file => file.ToArray().AsSpan().IndexOf(value) >= 0);
-        file.Flip(file.ToArray().AsSpan().IndexOf(value), 1);
+        return (file, file.ToArray().AsSpan().IndexOf(value));
     }
 
     /// <summary>Reads each copy to its end, as consumers would sooner or later.</summary>

@@ -74,7 +74,7 @@ public sealed class OsLogTests : IDisposable, IFlushListener
         log.Close();
         log = Open(config);
         Assert.Null(TestRepair.Scrub(log));
-        ReadOnlyMemory<byte> copies = log.ReadCopies(new LogPosition(new Epoch(1), new Offset(batch))).Batches;
+        ReadOnlyMemory<byte> copies = log.AsCopySource().Read(new LogPosition(new Epoch(1), new Offset(batch))).Batches;
         string path = SegmentName.PathOf(_root, log.SegmentStartOf(new Offset(batch)), SegmentName.Log);
         byte[] bytes = File.ReadAllBytes(path);
         int at = bytes.AsSpan().IndexOf(copies.Span[..100]) + 5_000;

@@ -117,7 +117,7 @@ internal static class TestRepair
     }
 
     public static BatchCopies CopiesOf(LogWorld source, LogPosition wanted) =>
-        source.Opening.Log is { IsClosed: false } log ? log.ReadCopies(wanted) : Closed(source).ReadCopies(wanted);
+        source.Opening.Log is { IsClosed: false } log ? log.AsCopySource().Read(wanted) : Closed(source).AsCopySource().Read(wanted);
 
     /// <summary>A log of 40 batches with two records each. Epoch 2 begins at offset 26, 3 is empty, 4 begins at 50, and 5 at 76.</summary>
     public static KeyedLog Replica(int segmentBytes = 2048, TopicCleanup cleanup = TopicCleanup.Delete)
