@@ -159,7 +159,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _copies = new CopyClient(env);
         var repairParts = new RepairParts(env, cluster, replicaLogs, new QuarantinedFiles(logs, _changes, cluster, _scans), _copies, waits);
         var repairs = new ReplicaRepairs(repairParts, threads, _changes, hosting, _metadata, states);
-        _recoveries = new PartitionRecoveries(self, peers, cluster, controller, Features, states);
+        var singleNode = new SingleNodeRecoveries(repairParts, _changes, hosting);
+        _recoveries = new PartitionRecoveries(self, peers, cluster, controller, Features, states, singleNode);
         _messages.On<ReplicaStatesMessage>((from, message) => states.Receive(from, message.Frame));
         _messages.On<CopiesRequestMessage>((from, message) => copyServer.OnRequest(from, message.Frame));
         _messages.On<CopiesResponseMessage>((_, message) => _copies.OnResponse(message.Frame));

@@ -18,7 +18,14 @@ internal static class OfflinePartitions
     {
         if (view.Nodes is [{ Description.PeerAddress: "" }])
         {
-            yield break; // a node that runs alone is repaired while it is stopped
+            // The broker's own topics are repaired while the node is stopped.
+            if (view.Partitions.Where(p => p.QuarantinedOn.Count > 0 && !p.IsInternal).ToArray() is [_, ..] damaged)
+            {
+                yield return new ClusterFinding(
+                    Severity.Critical, $"offline until recovered, because it is damaged: {NamesOf(damaged)}", CommandFor(damaged));
+            }
+
+            yield break;
         }
 
         int[] silent = [.. view.Nodes.Where(node => node.Presence == NodeContact.Silent).Select(node => node.NodeId)];

@@ -1,5 +1,4 @@
 using LogBroker.Protocol;
-using LogBroker.Raft;
 using LogBroker.Storage;
 using RecoveryReport = LogBroker.Protocol.Peer.V1.RecoveryReport;
 using RecoveryRequest = LogBroker.Protocol.Peer.V1.RecoveryRequest;

@@ -31,7 +31,8 @@ internal sealed class CopyClient(ReplicaEnvironment env)
         var refusals = new Dictionary<NodeId, CopiesResponse>();
         foreach (NodeId node in sources.Where(env.Peers.IsReachable))
         {
-            if (await Request(node, id, new() { Epoch = wanted.Epoch.Value, Offset = wanted.Offset.Value }) is not { HasReplica: true } response)
+            var request = new CopiesRequest { Epoch = wanted.Epoch.Value, Offset = wanted.Offset.Value };
+            if (await Request(node, id, request) is not { HasReplica: true } response)
             {
                 continue;
             }

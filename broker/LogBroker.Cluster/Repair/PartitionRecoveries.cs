@@ -11,7 +11,8 @@ namespace LogBroker.Cluster;
 /// apply it by themselves. Stateless. Thread-safe.
 /// </summary>
 internal sealed class PartitionRecoveries(
-    LocalNode self, PeerRouter peers, ClusterView cluster, Controller controller, ClusterFeatures features, ReplicaStates states)
+    LocalNode self, PeerRouter peers, ClusterView cluster, Controller controller, ClusterFeatures features, ReplicaStates states,
+    SingleNodeRecoveries singleNode)
 {
     /// <summary>Old replicas must find the new epoch implausible, even if they have held elections of which no survivor knows.</summary>
     private const int EpochGap = RaftCore.EpochJumpMax + 100_000;
@@ -22,6 +23,11 @@ internal sealed class PartitionRecoveries(
         if (!found.IsOk)
         {
             return found.Error;
+        }
+
+        if (self.IsStandalone)
+        {
+            return await singleNode.Recover(found.Value, command.ValidateOnly);
         }
 
         // Without the lock, which the responses need. If no replica is reachable, the partition restarts empty on this node.
@@ -99,18 +105,13 @@ internal sealed class PartitionRecoveries(
     private Result<PartitionInfo> Find(RecoverPartitionCommand command)
     {
         TopicPartition name = command.Partition;
-        if (self.IsStandalone)
-        {
-            return MoveErrors.Invalid($"node {self.Id} runs alone, and is repaired offline: see docs/operations/damaged-data.md");
-        }
-
         TopicInfo? topic = cluster.Hosted.Find(name.Topic)?.Info;
         if (topic is null || (uint)name.Partition >= (uint)topic.PartitionCount)
         {
             return PartitionErrors.Unknown(name, isTopicKnown: topic is not null);
         }
 
-        if (topic.Id == MetadataPartition.TopicId)
+        if (topic.Id == MetadataPartition.TopicId && !self.IsStandalone)
         {
             return MoveErrors.Invalid($"{name} records such decisions, so it is recovered offline, with: logbroker storage recover");
         }

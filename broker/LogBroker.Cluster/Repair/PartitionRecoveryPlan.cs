@@ -23,6 +23,15 @@ public sealed record PartitionRecoveryPlan(
 
     /// <summary>The transactions that are open at the end, and are aborted although they may have been committed. Oldest first.</summary>
     public IReadOnlyList<OpenTransaction> AbortedTransactions { get; init; } = [];
+
+    /// <summary>On a single node: the damaged offsets, which lose their records. Later records keep their offsets (R70).</summary>
+    public IReadOnlyList<OffsetGap> Emptied { get; init; } = [];
+
+    /// <summary>The transactions that are open at such offsets. They lose their earlier records too.</summary>
+    public IReadOnlyList<OpenTransaction> EmptiedTransactions { get; init; } = [];
+
+    /// <summary>True if an older value of an emptied record's key can come back.</summary>
+    public bool IsCompacted { get; init; }
 }
 
 /// <summary>A replica of an offline partition.</summary>

@@ -106,74 +106,7 @@ internal sealed class RepairAttempt(
     private Task<SegmentRepair?> Begin(Offset? truncateAt) =>
         parts.Files.Run(replica, () => parts.Logs.IsRecoveryDue(partition) ? null : _log.BeginRepair(damage, _storedEpoch, truncateAt));
 
-    /// <summary>Returns null once the segment is replaced, or else the search that found no copy.</summary>
-    private async Task<CopySearch?> Rewrite(SegmentRepair repair)
-    {
-        bool isInstalling = false;
-        try
-        {
-            Offset superseded = Offset.Zero;
-            CleanReplica? clean = await parts.Copies.FindClean(replica.Id, repair.Next, repair.End, _sources);
-            repair.PreferCopies(repair.Next, clean?.Until ?? repair.Next);
-            while (!repair.IsComplete)
-            {
-                await parts.Files.Run(replica, () => repair.Advance());
-                if (repair.Wanted is not { } wanted)
-                {
-                    continue;
-                }
-
-                NodeId[] sources = repair.PrefersCopy ? [clean!.Node] : _sources;
-                CopySearch search = await parts.Copies.Search(replica.Id, wanted, sources, repair.TryTakeCopies);
-                if (search.Found is { } found)
-                {
-                    superseded = Offset.Max(superseded, new Offset(found.SupersededUpto));
-                }
-                else if (repair.PrefersCopy)
-                {
-                    repair.PreferCopies(NextOffsetOf(clean!, search), clean!.Until);
-                }
-                else
-                {
-                    return search;
-                }
-            }
-
-            Invariant.Require(!repair.Truncates || repair.End >= _highWatermark);
-            isInstalling = true;
-            await parts.Files.Run(replica, () => repair.Install(ChangesOfState(repair), superseded));
-            return null;
-        }
-        finally
-        {
-            if (!isInstalling)
-            {
-                await parts.Files.Run(replica, repair.Discard);
-            }
-        }
-    }
-
-    /// <summary>Where a clean replica can help again after it has sent no copy: at its log start, or nowhere in another history.</summary>
-    /// <exception cref="OperationCanceledException">It has failed since it was verified, so the next attempt chooses again.</exception>
-    private static Offset NextOffsetOf(CleanReplica clean, CopySearch search) => search.Refusals.GetValueOrDefault(clean.Node) switch
-    {
-        { } trimmed when trimmed.Start > search.Wanted.Offset.Value => new Offset(trimmed.Start),
-        { LacksBatch: true } or { Batches.IsEmpty: false } => clean.Until,
-        _ => throw new OperationCanceledException(),
-    };
-
-    /// <summary>R65: the index forgets the aborts that compaction has passed, and would show a copy of one as committed.</summary>
-    private StateBatch ChangesOfState(SegmentRepair repair)
-    {
-        var batch = new StateBatch();
-        var index = new StoredTransactionIndex(Env.Logs.State, replica.Id);
-        if (repair.UndoesCompaction && index.Load() is not null)
-        {
-            index.Delete(batch);
-        }
-
-        return batch;
-    }
+    private Task<CopySearch?> Rewrite(SegmentRepair repair) => new SegmentTransfer(parts, replica, _sources).Run(repair);
 
     /// <summary>Accepts a log's first segment as its start, if a voter starts there too or no replica has earlier records (R57).</summary>
     private bool TryStartAt(Offset first)
@@ -269,6 +202,7 @@ internal sealed class RepairAttempt(
 
     private async Task<bool> TryTruncate(Offset offset)
     {
+        Invariant.Require(offset >= _highWatermark);
         if (await Begin(truncateAt: offset) is not { } repair || await Rewrite(repair) is not null)
         {
             return false;
@@ -319,6 +253,7 @@ internal sealed class RepairAttempt(
 
         _log.AdoptStart(start, WithProducersOf(voter));
         _log.DeleteSegmentsBeforeStart();
+        replica.Missing = null; // it may be before the new start
         return _log.HasDeleted(damage);
     }
 }

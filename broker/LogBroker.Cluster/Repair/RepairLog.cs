@@ -16,4 +16,7 @@ internal static partial class RepairLog
 
     [LoggerMessage(3219, LogLevel.Error, "Scrubbing found damage in partition {Partition}, which keeps serving: {Damage}")]
     public static partial void DamageRemains(ILogger log, string partition, string damage);
+
+    [LoggerMessage(3221, LogLevel.Warning, "Partition {Partition}: a recovery has emptied the damaged offsets {First} to {Last}")]
+    public static partial void Emptied(ILogger log, string partition, long first, long last);
 }

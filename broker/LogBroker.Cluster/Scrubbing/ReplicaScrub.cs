@@ -39,6 +39,10 @@ internal sealed class ReplicaScrub(ScrubParts parts, PartitionReplica replica, O
     /// <summary>Damage in the segment at this offset has come back after a repair, so another one would not help.</summary>
     public Offset? RepairedAt { get; init; }
 
+    private string SingleNodeAdvice => "a single node has no other copy; see "
+        + (TopicName.IsInternal(replica.Name.Topic) ? "" : $"`logbroker cluster recover-partition {replica.Name}` and ")
+        + "docs/operations/damaged-data.md";
+
     private PartitionInfo Partition => new(replica.LatestTopic, replica.Index);
 
     /// <summary>Reads about this many bytes, and returns how many it has read.</summary>
@@ -84,7 +88,7 @@ internal sealed class ReplicaScrub(ScrubParts parts, PartitionReplica replica, O
         if (search.Found is null && segment.IsCurrent)
         {
             NeedsOtherReplicas |= !others.All(search.Refusals.ContainsKey);
-            Keep(segment, wanted.Offset, parts.Copies.Explain(Partition, search));
+            Keep(segment, wanted.Offset, replica.Self.IsStandalone ? SingleNodeAdvice : parts.Copies.Explain(Partition, search));
         }
     }
 
@@ -99,7 +103,7 @@ internal sealed class ReplicaScrub(ScrubParts parts, PartitionReplica replica, O
         }
         else if (replica.Self.IsStandalone)
         {
-            Keep(segment, first, "a single node does not repair itself; see docs/operations/damaged-data.md");
+            Keep(segment, first, SingleNodeAdvice);
         }
         else if (RepairedAt == Next)
         {

@@ -121,8 +121,8 @@ internal sealed class ClusterView(NodeDefaults ownDefaults)
             {
                 return new BrokerError(
                     ErrorCode.NotLeader,
-                    $"the metadata log is damaged, and waits for its repair from the other nodes: {damaged.CloseReason}. If the other nodes "
-                    + "have no majority, use: logbroker storage recover");
+                    $"the metadata log is damaged, and waits for its repair from the other nodes: {damaged.CloseReason}. If the other "
+                    + "nodes have no majority, use: logbroker storage recover");
             }
 
             if (_notServingReason is { } why)

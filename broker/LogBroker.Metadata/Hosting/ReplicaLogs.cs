@@ -49,7 +49,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
         if (self.IsStandalone)
         {
             // It wrote every epoch marker itself, so one above the stored epoch only means that the state store is older than the log.
-            return closed.Open(options);
+            return known is LogDamage ? new LogOpening(null, known, new RecoveryReport()) : closed.Open(options);
         }
 
         switch (known)
@@ -167,7 +167,8 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
         {
             StaleLogs.Mark(batch, partition.Id);
         }
-        else if (StoredDoubt.CausesDoubt(loss) && stored > Epoch.None && sets.Contains(self.Id) && _identities.Of(partition).HasVotingRights)
+        else if (StoredDoubt.CausesDoubt(loss) && stored > Epoch.None
+            && sets.Contains(self.Id) && _identities.Of(partition).HasVotingRights)
         {
             StoredDoubt.Put(batch, partition.Id, stored);
             ControlLog.InDoubt(self.Log, partition.Name.ToString(), log.Bounds.End.Value);
@@ -193,6 +194,21 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
         var batch = new StateBatch();
         RestoredCluster.ForgetCommitted(logs.State, StateKey.OfPartition(id), batch);
         logs.StoreState(batch, "state of lost records");
+    }
+
+    /// <summary>The changes that make a sole voter rebuild its table and its transaction index, because its log has lost records.</summary>
+    public StateBatch ForgetViews(PartitionInfo partition)
+    {
+        var batch = new StateBatch();
+        ReplicaIdentity identity = _identities.NewIdentity(_identities.Of(partition).ReassignmentId) with { HasVotingRights = true };
+        ReplicaIdentityStore.Put(batch, partition.Id, identity);
+        var index = new StoredTransactionIndex(logs.State, partition.Id);
+        if (index.Load() is not null)
+        {
+            index.Delete(batch);
+        }
+
+        return batch;
     }
 
     /// <summary>False for a metadata log that has no whole snapshot after its missing segments, and so no topics (R52).</summary>

@@ -2,6 +2,7 @@ using Grpc.Core;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Replication;
 
 namespace LogBroker.Server.Services;
 
@@ -16,6 +17,7 @@ internal sealed class RecoverPartitionMethod(IBroker broker)
         if (!request.ValidateOnly && (!plan.IsOk || plan.Value.Source != NodeId.None))
         {
             string from = plan.IsOk ? $" from node {plan.Value.Source} at offset {plan.Value.End}" : "";
+            from = plan.IsOk && plan.Value.Emptied is [var first, ..] ? $" without the damaged batches from offset {first.From} on" : from;
             context.Caller.AuditChange($"recovered partition {partition}{from}", plan.Error);
         }
 
@@ -42,14 +44,19 @@ internal sealed class RecoverPartitionMethod(IBroker broker)
                 DeletedBeforeOffset = replica.DeletedBefore.Value,
             }),
         },
-        AbortedTransactions =
+        AbortedTransactions = { plan.AbortedTransactions.Select(ToMessage) },
+        Emptied =
         {
-            plan.AbortedTransactions.Select(transaction => new RecoverPartitionResponse.Types.Transaction
-            {
-                ProducerId = transaction.Producer.Value,
-                ProducerEpoch = transaction.Epoch,
-                FirstOffset = transaction.First.Value,
-            }),
+            plan.Emptied.Select(lost => new RecoverPartitionResponse.Types.Offsets { FromOffset = lost.From, UntilOffset = lost.Until }),
         },
+        EmptiedTransactions = { plan.EmptiedTransactions.Select(ToMessage) },
+        Compacted = plan.IsCompacted,
+    };
+
+    private static RecoverPartitionResponse.Types.Transaction ToMessage(OpenTransaction transaction) => new()
+    {
+        ProducerId = transaction.Producer.Value,
+        ProducerEpoch = transaction.Epoch,
+        FirstOffset = transaction.First.Value,
     };
 }

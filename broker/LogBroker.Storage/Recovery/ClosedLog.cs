@@ -41,6 +41,9 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
         return SegmentRepair.Begin(_files, damage, epochMax, truncateAt);
     }
 
+    /// <summary>Null if the log has lost its end, or the state store does not describe it. Only reads.</summary>
+    public OnlyCopy? AsOnlyCopy() => OnlyCopy.Of(_files);
+
     /// <summary>True if the damaged segment has been deleted since, as retention may do while a reader finds the damage.</summary>
     public bool HasDeleted(LogDamage damage) =>
         ListBases() is [var first, ..] && SegmentOf(damage) < first && first <= StoredLogStart.Load(env.State, id)?.Start;

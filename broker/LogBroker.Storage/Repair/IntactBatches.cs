@@ -54,6 +54,43 @@ internal sealed class IntactBatches(FileWindow file, Offset baseOffset, LogEpoch
         }
     }
 
+    /// <summary>The first offset after one that was not found at which a batch is; <paramref name="end"/> if there is none.</summary>
+    public Offset SkipDamage(Offset damaged, Offset end)
+    {
+        Place place = PassMarkers(_known);
+        while (place.Next < end && TryReadHeader(place.Position, out RecordBatch header))
+        {
+            place = PassMarkers(place.After(header));
+            if (place.Next > damaged && place.Next < end && TryResumeAt(place))
+            {
+                return place.Next;
+            }
+        }
+
+        for (OffsetEntry? entry = _index.Value?.FirstAfterOffset(damaged - baseOffset);
+             entry is { } next;
+             entry = _index.Value!.FirstAfterOffset(next.RelativeOffset))
+        {
+            if (TryJumpTo(next, end - 1) && _known.Next > damaged && TryResumeAt(_known))
+            {
+                return _known.Next;
+            }
+        }
+
+        return end;
+    }
+
+    private bool TryResumeAt(Place place)
+    {
+        if (!TryReadHeader(place.Position, out RecordBatch header) || !TryTake(place, place.After(header)))
+        {
+            return false;
+        }
+
+        _known = place;
+        return true;
+    }
+
     private bool TryJumpTo(OffsetEntry? entry, Offset wanted)
     {
         if (entry is not { } found || found.Position <= _known.Position || !TryReadHeader(found.Position, out RecordBatch header)
@@ -82,7 +119,7 @@ internal sealed class IntactBatches(FileWindow file, Offset baseOffset, LogEpoch
                 _known = place;
             }
 
-            Place after = place with { Position = place.Position + header.TotalBytes, Next = place.Next + header.LastOffsetDelta + 1 };
+            Place after = place.After(header);
             if (after.Next > wanted)
             {
                 return TryTake(place, after);
@@ -143,5 +180,8 @@ internal sealed class IntactBatches(FileWindow file, Offset baseOffset, LogEpoch
         Damage ??= new LogDamage(file.Path, position, file.Error is { } error ? $"{reason}: {error.Message}" : reason);
 
     /// <summary>A byte at which the entries from offset <paramref name="Next"/> on begin, after a number of the file's markers.</summary>
-    private readonly record struct Place(long Position, Offset Next, int Markers);
+    private readonly record struct Place(long Position, Offset Next, int Markers)
+    {
+        public Place After(RecordBatch header) => new(Position + header.TotalBytes, Next + header.LastOffsetDelta + 1, Markers);
+    }
 }

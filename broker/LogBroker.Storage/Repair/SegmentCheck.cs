@@ -120,6 +120,18 @@ public abstract class SegmentCheck
     /// <summary>Looks at the wanted batch again, because <see cref="PrefersCopy"/> has changed.</summary>
     private protected void ForgetWanted() => Wanted = null;
 
+    /// <summary>Gives up the wanted batch, and goes on at the next intact one.</summary>
+    private protected void SkipWanted()
+    {
+        using (_file)
+        {
+            Next = _own.SkipDamage(Next, End);
+        }
+
+        _batchStartMin = Next;
+        Wanted = null;
+    }
+
     /// <summary>Without a copy, it sets <see cref="Wanted"/> and returns 0.</summary>
     private int PassCopy()
     {

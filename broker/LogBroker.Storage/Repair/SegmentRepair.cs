@@ -27,6 +27,7 @@ public sealed class SegmentRepair : SegmentCheck
     private long _maxTimestampMs = -1;
     private Offset _compactedCopiesEnd = Offset.Zero;
     private (Offset From, Offset Until, long BytesMax) _preferred;
+    private bool _losesRecords;
 
     private SegmentRepair(RecoveringLog log, RecoveryCheckpoint checkpoint, Offset baseOffset, Offset start, Offset end, bool truncates)
         : base(WindowOf(log, baseOffset), baseOffset, checkpoint.Epochs, () => IndexOf(log, baseOffset), Offset.Max(baseOffset, start), end)
@@ -49,6 +50,9 @@ public sealed class SegmentRepair : SegmentCheck
 
     public override bool PrefersCopy =>
         Next >= _preferred.From && Next < _preferred.Until && _writtenBytes + _pending.WrittenCount < _preferred.BytesMax;
+
+    /// <summary>Selects intact batches that are emptied too, or null.</summary>
+    internal Func<RecordBatch, bool>? Drops { get; set; }
 
     private bool MayBeCompacted => _log.Config.IsCompacted || CleanedUpto > Offset.Zero;
 
@@ -110,7 +114,7 @@ public sealed class SegmentRepair : SegmentCheck
 
         AddCheckpoint(batch, position);
         AddCompaction(batch, supersededUpto);
-        RepairedSegment.Commit(_log, Base, keepsOldFile: loss != TailLoss.None, batch);
+        RepairedSegment.Commit(_log, Base, keepsOldFile: _losesRecords || loss != TailLoss.None, batch);
     }
 
     /// <summary>As <see cref="ClosedLog.BeginRepair"/>.</summary>
@@ -148,9 +152,20 @@ public sealed class SegmentRepair : SegmentCheck
         return new SegmentRepair(log, checkpoint, baseOffset, start, truncateAt ?? end, truncates: truncateAt is not null);
     }
 
+    /// <summary>Empties the offsets from the wanted one up to the next intact batch, and returns them.</summary>
+    internal OffsetGap EmptyWanted()
+    {
+        Offset from = Next;
+        SkipWanted();
+        _losesRecords = true;
+        return new OffsetGap(from.Value, Next.Value);
+    }
+
     private protected override void OnBatch(RecordBatch batch, bool isCopy)
     {
-        if (IsEmptyRange(batch))
+        bool isDropped = Drops?.Invoke(batch) == true;
+        _losesRecords |= isDropped;
+        if (isDropped || IsEmptyRange(batch))
         {
             AddEmptyUpTo(Next);
         }

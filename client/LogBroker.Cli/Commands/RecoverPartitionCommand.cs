@@ -32,7 +32,8 @@ internal sealed class RecoverPartitionCommand
                 ("cluster recover-partition --all --lost 3", "the plan for all that node 3 has taken offline"),
             ],
             Details = "Acknowledged records that the best replica lacks are lost, and new records get their offsets. No file with other\n"
-                + "records is deleted. The other replicas then copy the log. Without a controller, use: logbroker storage recover",
+                + "records is deleted. The other replicas then copy the log. Without a controller, use: logbroker storage recover\n"
+                + "A single node loses only its damaged batches. It reads the whole partition, so a large one needs a longer --timeout.",
             Run = it.RunAsync,
         };
     }
@@ -43,6 +44,7 @@ internal sealed class RecoverPartitionCommand
         {
             { SourceNodeId: 0 } => ("online", "has its majority; needs no recovery"),
             { IsComplete: true } => ("complete", "nothing is lost"),
+            { Emptied: [_, ..] } => ("batches-lost", $"loses {HumanSize.Counted(plan.Emptied.Sum(o => o.Until - o.From), "offset")}"),
             _ when plan.EndOffset == plan.StartOffset => ("empty", "ALL its records are lost"),
             _ when plan.CommittedEndOffset > plan.EndOffset =>
                 ("tail-lost", $"loses the offsets {plan.EndOffset} to {plan.CommittedEndOffset - 1}, and any later ones"),
@@ -58,8 +60,12 @@ internal sealed class RecoverPartitionCommand
             { "recovered", applies && plan.SourceNodeId != 0 },
             { "outlook", outlook, description },
             { "abortedTransactions", plan.AbortedTransactions.Select(ToRecord).ToList(), null, false },
+            { "emptied", plan.Emptied.Select(ToRecord).ToList(), null, false },
+            { "emptiedTransactions", plan.EmptiedTransactions.Select(ToRecord).ToList(), null, false },
         };
     }
+
+    private static OutputRecord ToRecord(OffsetGap offsets) => new() { { "from", offsets.From }, { "until", offsets.Until } };
 
     private static OutputRecord ToRecord(PartitionRecoveryTransaction transaction) => new()
     {
@@ -70,6 +76,12 @@ internal sealed class RecoverPartitionCommand
 
     private static void Explain(CommandContext context, string name, PartitionRecovery plan)
     {
+        if (plan.Emptied.Count > 0)
+        {
+            ExplainEmptied(context, name, plan);
+            return;
+        }
+
         foreach (PartitionRecoveryReplica replica in plan.Replicas)
         {
             string has = replica.EndOffset > replica.StartOffset
@@ -84,7 +96,7 @@ internal sealed class RecoverPartitionCommand
             context.Info($"{name} on node {replica.NodeId}: {has}, {state}");
         }
 
-        if (plan.Replicas.Any(replica => replica.NodeId == plan.SourceNodeId && replica.Damage.Length > 0))
+        if (!plan.IsComplete && plan.Replicas.Any(replica => replica.NodeId == plan.SourceNodeId && replica.Damage.Length > 0))
         {
             context.Info("records after the damage are kept in .cut files; to serve those instead, see docs/operations/damaged-data.md");
         }
@@ -105,6 +117,31 @@ internal sealed class RecoverPartitionCommand
         {
             context.Info($"warning: the archive may have more of {name}. Only logbroker storage recover continues from there");
         }
+    }
+
+    private static void ExplainEmptied(CommandContext context, string name, PartitionRecovery plan)
+    {
+        context.Info($"{name} is damaged: {OutputText.EscapeControlChars(plan.Replicas[0].Damage)}");
+        foreach (OffsetGap offsets in plan.Emptied)
+        {
+            string lost = offsets.Until - offsets.From == 1 ? $"offset {offsets.From}" : $"offsets {offsets.From} to {offsets.Until - 1}";
+            context.Info($"warning: {name} loses {lost}");
+        }
+
+        foreach (PartitionRecoveryTransaction transaction in plan.EmptiedTransactions)
+        {
+            context.Info(
+                $"warning: {name} loses the transaction of producer id {transaction.ProducerId} from offset {transaction.FirstOffset} up "
+                + "to the next damage, which may hide its abort");
+        }
+
+        if (plan.IsCompacted)
+        {
+            context.Info($"warning: {name} is compacted, so the key of a lost record can get an older value back");
+        }
+
+        context.Info("all other records keep their offsets, and the old segments stay as .cut files"
+            + (plan.MayBeArchived ? "; the archive may still have the lost records, and this command does not read it" : ""));
     }
 
     private static void ExplainStart(CommandContext context, string name, PartitionRecovery plan)

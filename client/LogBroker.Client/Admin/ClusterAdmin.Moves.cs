@@ -105,7 +105,8 @@ public sealed partial class ClusterAdmin
 
     /// <summary>
     /// Lets a partition that cannot elect a leader continue from its best replica. Acknowledged records that this replica lacks are lost,
-    /// and new records get their offsets. A partition that has its majority is left as it is.
+    /// and new records get their offsets. A partition that has its majority is left as it is. A single node loses only its damaged batches,
+    /// and keeps all other records at their offsets.
     /// </summary>
     /// <param name="topic">The topic.</param>
     /// <param name="partition">The partition.</param>
@@ -136,9 +137,14 @@ public sealed partial class ClusterAdmin
             plan.MayBeArchived,
             [.. replicas])
         {
-            AbortedTransactions =
-                [.. plan.AbortedTransactions.Select(t => new PartitionRecoveryTransaction(t.ProducerId, t.ProducerEpoch, t.FirstOffset))],
+            AbortedTransactions = [.. plan.AbortedTransactions.Select(Describe)],
+            Emptied = [.. plan.Emptied.Select(offsets => new OffsetGap(offsets.FromOffset, offsets.UntilOffset))],
+            EmptiedTransactions = [.. plan.EmptiedTransactions.Select(Describe)],
+            IsCompacted = plan.Compacted,
         };
+
+        static PartitionRecoveryTransaction Describe(RecoverPartitionResponse.Types.Transaction transaction) =>
+            new(transaction.ProducerId, transaction.ProducerEpoch, transaction.FirstOffset);
     }
 
     /// <summary>Lists running and recently finished moves. The controller responds, or another node if it is unavailable.</summary>

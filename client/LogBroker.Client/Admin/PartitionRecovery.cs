@@ -1,3 +1,5 @@
+using LogBroker.Protocol;
+
 namespace LogBroker.Client;
 
 /// <summary>What the recovery of an offline partition keeps.</summary>
@@ -23,6 +25,15 @@ public sealed record PartitionRecovery(
     /// its producer is fenced, although it may have been committed. Each abort takes one offset from <see cref="EndOffset"/> on.
     /// </summary>
     public IReadOnlyList<PartitionRecoveryTransaction> AbortedTransactions { get; init; } = [];
+
+    /// <summary>On a single node: the damaged offsets, which lose their records. All other records keep their offsets.</summary>
+    public IReadOnlyList<OffsetGap> Emptied { get; init; } = [];
+
+    /// <summary>The transactions that are open at such offsets, and lose their records before them too.</summary>
+    public IReadOnlyList<PartitionRecoveryTransaction> EmptiedTransactions { get; init; } = [];
+
+    /// <summary>True if an older value of an emptied record's key can come back.</summary>
+    public bool IsCompacted { get; init; }
 }
 
 /// <summary>A transaction that the recovery of a partition aborts.</summary>

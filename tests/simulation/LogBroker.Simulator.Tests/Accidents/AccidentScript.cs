@@ -175,7 +175,8 @@ internal sealed class AccidentScript(Script script) : IDisposable
 
     /// <summary>True if exactly these nodes are the voters, with the same log.</summary>
     public bool IsInSync(TopicPartition partition, params int[] nodes) => nodes.All(
-        node => Replica(node, partition) is { HasVotingRights: true, VoterConfig.IsJoint: false, HasLeader: true, Log.CloseReason: null } replica
+        node => Replica(node, partition) is { HasVotingRights: true, VoterConfig.IsJoint: false, HasLeader: true } replica
+            && replica.Log.CloseReason is null
             && replica.Voters.Count == nodes.Length
             && Replica(nodes[0], partition)!.Log.Bounds is var first
             && replica.Log.Bounds.Durable == first.Appended

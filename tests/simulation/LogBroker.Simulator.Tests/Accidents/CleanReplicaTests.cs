@@ -1,5 +1,4 @@
 using System.Text;
-using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.TestKit;
 using static LogBroker.Simulator.Tests.AccidentScript;

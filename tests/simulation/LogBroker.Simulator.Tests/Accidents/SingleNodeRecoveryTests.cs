@@ -1,0 +1,113 @@
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.TestKit;
+using static LogBroker.Simulator.Tests.AccidentScript;
+
+namespace LogBroker.Simulator.Tests;
+
+/// <summary>One flipped bit made every later record of a single node unreadable (R70 in docs/internals/replication.md).</summary>
+[Guarantee("A recovery shows its cost first")]
+public sealed class SingleNodeRecoveryTests
+{
+    [Theory]
+    [InlineData(new[] { 0 }, true)]
+    [InlineData(new[] { 5 }, false)]
+    [InlineData(new[] { 3, 4, 6 }, true)]
+    [InlineData(new[] { 11 }, true)]
+    public void R70_OnlyTheDamagedBatchesAreLostAndNoOffsetIsUsedAgain(int[] damaged, bool isQuarantined)
+    {
+        using var script = Start(1, [1]);
+        Array.ForEach(damaged, record => script.Damage(1, record));
+        script.FindDamage(T, isQuarantined ? [1] : []);
+        byte[][] before = [.. script.Segments(1).Select(script.Node(1).Disk.ReadAll)];
+        PartitionRecoveryPlan plan = script.Recover(T, validateOnly: true);
+        Assert.Equal(damaged.Select(record => new OffsetGap(record, record + 1)), plan.Emptied);
+        Assert.Equal(before[..^1], script.Segments(1)[..^1].Select(script.Node(1).Disk.ReadAll));
+        Assert.Equal(isQuarantined, script.Hosted(1, T)!.State == PartitionState.Quarantined);
+
+        Assert.Equal(plan.Emptied, script.Recover(T).Emptied);
+        script.Write(1);
+        AssertServesAllBut(script, 13, damaged);
+        Assert.Contains(script.Node(1).Disk.AllFiles, file => file.EndsWith(".cut", StringComparison.Ordinal));
+
+        script.Restart([1], node => node.Wipe(disk: false, store: true));
+        AssertServesAllBut(script, 13, damaged);
+        Assert.Equal(NodeId.None, script.Recover(T).Source);
+    }
+
+    [Fact]
+    public void R70_NoFlippedByteOfAHeaderCostsAnotherBatch()
+    {
+        for (int at = 0; at < BatchHeader.Bytes; at += at < 28 ? 1 : 16)
+        {
+            using var script = Start(1, [1]);
+            (SimFile file, int valueAt) = script.Find(1, record: 5);
+            file.Flip(valueAt - Batch(new byte[15_000]).Length + 15_001 + at, 4);
+            script.FindDamage(T, 1);
+            Assert.Equal([new OffsetGap(5, 6)], script.Recover(T).Emptied);
+            AssertServesAllBut(script, 12, [5]);
+        }
+    }
+
+    [Fact]
+    public void R70_AMissingSegmentCostsOnlyItsRecordsButALostEndIsRefused()
+    {
+        using var script = Start(1, [1]);
+        script.Stop(1);
+        script.Node(1).LoseFile(script.Segments(1)[1]);
+        script.Node(1).Start();
+        Assert.Equal([new OffsetGap(4, 8)], script.Recover(T).Emptied);
+        AssertServesAllBut(script, 12, [4, 5, 6, 7]);
+
+        script.Stop(1);
+        script.Node(1).LoseFile(script.Segments(1)[^1]);
+        script.Node(1).Start();
+        script.Script.RunUntil(() => script.Hosted(1, T) is not null);
+        Result<PartitionRecoveryPlan>? refused = script.Script.RequestOnce<PartitionRecoveryPlan>(
+            1, async broker => await broker.RecoverPartition(new(T, [], ValidateOnly: false), default));
+        Assert.Contains("has lost its end", refused?.Error?.Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>The producer's next commit would cover the record, in an earlier segment, whose abort marker is lost.</summary>
+    [Theory]
+    [InlineData(LossMode.KeepAll)]
+    [InlineData(LossMode.LoseUnsynced)]
+    public void R70_NoAbortedRecordAppearsAfterACrashAtAnyStep(LossMode mode)
+    {
+        bool hasCrashed = true;
+        for (int operation = 1; hasCrashed; operation += 2)
+        {
+            using var script = Start(1, [1]);
+            var withdrawn = new WithdrawnRecords();
+            var aborted = new ForgottenAbort(script.Script.Clients, T, withdrawn);
+            Offset first = script.Await(aborted.Write());
+            script.Write(5);
+            script.Await(aborted.Abort());
+            script.Script.RunUntil(() => script.Replica(1, T)!.Log.Bounds.HighWatermark == first + 7);
+            script.Write(1);
+            script.Await(aborted.BeginNext());
+            script.Await(aborted.CommitNext());
+            script.Stop(1); // this syncs the checkpoint; a start truncates at damage after it (R67)
+            script.Node(1).Start();
+            _ = script.ReadAll(T);
+            (SimFile file, int valueAt) = script.Find(1, record: 17);
+            file.Flip(valueAt - Batch(new byte[15_000]).Length + 15_000, 1); // the last byte of the marker before it
+            PartitionRecoveryPlan plan = script.Recover(T, validateOnly: true);
+            Assert.Equal([new OffsetGap(first.Value + 6, first.Value + 7)], plan.Emptied);
+            Assert.Equal(first, Assert.Single(plan.EmptiedTransactions).First);
+
+            SimNode node = script.Node(1);
+            node.Ended = () => script.Cluster.Scheduler.After(1, node.Start);
+            node.KillInOperation(operation, mode);
+            _ = script.Recover(T);
+            hasCrashed = node.Lives > 2;
+            node.Machine.CrashAt = null;
+            List<RecordId> served = script.ReadAll(T);
+            withdrawn.RequireNotServed(T, served);
+            Assert.Equal(18, served.Count);
+        }
+    }
+
+    private static void AssertServesAllBut(AccidentScript script, int end, int[] lost) =>
+        Assert.Equal(Enumerable.Range(0, end).Except(lost), script.ReadAll(T).Select(record => (int)record.Offset.Value));
+}
