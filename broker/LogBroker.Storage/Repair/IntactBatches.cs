@@ -57,28 +57,73 @@ internal sealed class IntactBatches(FileWindow file, Offset baseOffset, LogEpoch
     /// <summary>The first offset after one that was not found at which a batch is; <paramref name="end"/> if there is none.</summary>
     public Offset SkipDamage(Offset damaged, Offset end)
     {
+        long damagedAt = _known.Position;
+        if (TrySkipByHeaders(damaged, end))
+        {
+            return _known.Next;
+        }
+
+        Offset next = TrySkipByIndex(damaged, end) ? _known.Next : end;
+        return TrySkipBySearch(damagedAt, damaged, next) ? _known.Next : next;
+    }
+
+    private bool TrySkipByHeaders(Offset damaged, Offset end)
+    {
         Place place = PassMarkers(_known);
         while (place.Next < end && TryReadHeader(place.Position, out RecordBatch header))
         {
             place = PassMarkers(place.After(header));
             if (place.Next > damaged && place.Next < end && TryResumeAt(place))
             {
-                return place.Next;
+                return true;
             }
         }
 
+        return false;
+    }
+
+    private bool TrySkipByIndex(Offset damaged, Offset end)
+    {
         for (OffsetEntry? entry = _index.Value?.FirstAfterOffset(damaged - baseOffset);
              entry is { } next;
              entry = _index.Value!.FirstAfterOffset(next.RelativeOffset))
         {
             if (TryJumpTo(next, end - 1) && _known.Next > damaged && TryResumeAt(_known))
             {
-                return _known.Next;
+                return true;
             }
         }
 
-        return end;
+        return false;
     }
+
+    /// <summary>Looks behind a damaged header for a batch from which the headers lead to an offset that is known.</summary>
+    private bool TrySkipBySearch(long damagedAt, Offset damaged, Offset known)
+    {
+        long endMax = _known.Next == known ? _known.Position : damagedAt + BatchScanner.BatchBytesMax;
+        for (long at = damagedAt + 1; at < endMax && file.Error is null && !file.At(at, 1).IsEmpty; at++)
+        {
+            if (TryReadHeader(at, out RecordBatch header) && header.BaseOffset > damaged && header.BaseOffset < known
+                && PlaceOf(at, header.BaseOffset) is var place && LeadsTo(place, known) && TryResumeAt(place))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private bool LeadsTo(Place place, Offset known)
+    {
+        while (place.Next < known && TryReadHeader(place.Position, out RecordBatch header) && header.BaseOffset == place.Next)
+        {
+            place = PassMarkers(place.After(header));
+        }
+
+        return place.Next == known;
+    }
+
+    private Place PlaceOf(long position, Offset batch) => new(position, batch, _markers.Count(marker => marker.Start <= batch));
 
     private bool TryResumeAt(Place place)
     {
@@ -99,8 +144,7 @@ internal sealed class IntactBatches(FileWindow file, Offset baseOffset, LogEpoch
             return false;
         }
 
-        Offset next = header.BaseOffset;
-        _known = new Place(found.Position, next, _markers.Count(marker => marker.Start <= next));
+        _known = PlaceOf(found.Position, header.BaseOffset);
         return true;
     }
 

@@ -35,17 +35,23 @@ public sealed class SingleNodeRecoveryTests
         Assert.Equal(NodeId.None, script.Recover(T).Source);
     }
 
-    [Fact]
-    public void R70_NoFlippedByteOfAHeaderCostsAnotherBatch()
+    /// <summary>Small batches lie between two entries of the index, or after its last.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void R70_NoFlippedByteOfAHeaderCostsAnotherBatch(int largeAfterThem)
     {
+        byte[] value = "record-small "u8.ToArray();
         for (int at = 0; at < BatchHeader.Bytes; at += at < 28 ? 1 : 16)
         {
             using var script = Start(1, [1]);
-            (SimFile file, int valueAt) = script.Find(1, record: 5);
-            file.Flip(valueAt - Batch(new byte[15_000]).Length + 15_001 + at, 4);
+            Array.ForEach([[1], value, [2], [3]], (byte[] each) => script.Write(T, each));
+            script.Write(largeAfterThem);
+            SimFile file = script.Node(1).Disk.PeekFile(script.Segments(1).Single(path => HasValue(script, path, value)))!;
+            file.Flip(file.ToArray().AsSpan().IndexOf(value) - Batch(value).AsSpan().IndexOf(value) + at, 4);
             script.FindDamage(T, 1);
-            Assert.Equal([new OffsetGap(5, 6)], script.Recover(T).Emptied);
-            AssertServesAllBut(script, 12, [5]);
+            Assert.Equal([new OffsetGap(13, 14)], script.Recover(T).Emptied);
+            AssertServesAllBut(script, 16 + largeAfterThem, [13]);
         }
     }
 
@@ -107,6 +113,9 @@ public sealed class SingleNodeRecoveryTests
             Assert.Equal(18, served.Count);
         }
     }
+
+    private static bool HasValue(AccidentScript script, string path, byte[] value) =>
+        script.Node(1).Disk.ReadAll(path).AsSpan().IndexOf(value) >= 0;
 
     private static void AssertServesAllBut(AccidentScript script, int end, int[] lost) =>
         Assert.Equal(Enumerable.Range(0, end).Except(lost), script.ReadAll(T).Select(record => (int)record.Offset.Value));
