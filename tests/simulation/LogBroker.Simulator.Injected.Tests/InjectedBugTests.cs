@@ -17,33 +17,33 @@ public sealed class InjectedBugTests
     public static TheoryData<int, string, int, int> Bugs => new()
     {
         { 1, "any", 3, 10 },
-        { 2, "any", 1, 10 },
+        { 2, "any", 2, 10 },
         { 3, "any", 1, 10 },
         { 4, "any", 3, 20 },
-        { 5, "elections", 2, 30 },
-        { 6, "any", 18, 93 },
+        { 5, "elections", 4, 30 },
+        { 6, "any", 53, 93 },
         { 8, "any", 6, 20 },
         { 9, "any", 38, 66 },
-        { 10, "wipes", 4, 336 },
+        { 10, "wipes", 10, 336 },
         { 12, "any", 6, 30 },
-        { 13, "elections", 15, 135 },
+        { 13, "elections", 14, 135 },
         { 14, "any", 3, 20 },
         { 15, "any", 4, 20 },
         { 16, "elections", 8, 30 },
         { 17, "wipes", 8, 40 },
         { 18, "wipes", 8, 40 },
-        { 23, "wipes", 2, 60 },
+        { 23, "wipes", 7, 60 },
         { 101, "groups", 3, 10 },
         { 102, "groups", 1, 20 },
         { 103, "groups", 1, 10 },
-        { 104, "tables", 40, 174 },
-        { 105, "tables", 172, 516 },
-        { 106, "tables", 3, 20 },
+        { 104, "tables", 66, 174 },
+        { 105, "tables", 2, 516 },
+        { 106, "tables", 1, 20 },
         { 107, "tables", 3, 10 },
         { 108, "tables", 12, 117 },
         { 109, "groups", 1, 20 },
         { 110, "any", 2, 20 },
-        { 111, "memory", 33, 135 },
+        { 111, "memory", 36, 135 },
         { 112, "copies", 4, 48 },
         { 29, "membership", 1, 40 },
         { 30, "membership", 1, 40 },
@@ -52,20 +52,20 @@ public sealed class InjectedBugTests
         { 32, "membership", 1, 40 },
         { 132, "membership", 1, 40 },
         { 33, "membership", 1, 40 },
-        { 34, "membership", 4, 40 },
-        { 35, "membership", 61, 186 },
+        { 34, "membership", 6, 40 },
+        { 35, "membership", 273, 819 },
         { 37, "membership", 2, 40 },
         { 38, "membership", 1, 40 },
         { 39, "membership", 5, 40 },
         { 40, "membership", 1, 40 },
-        { 42, "membership", 1, 40 },
+        { 42, "membership", 16, 40 },
         { 43, "membership", 1, 40 },
-        { 45, "membership", 1, 40 },
+        { 45, "membership", 14, 40 },
         { 47, "membership", 6, 138 },
         { 161, "recovery", 1, 20 },
         { 162, "recovery", 1, 20 },
         { 163, "recovery", 3, 40 },
-        { 164, "recovery", 19, 200 },
+        { 164, "recovery", 7, 200 },
         { 202, "transactions", 1, 200 },
         { 203, "transactions", 1, 200 },
         { 205, "transactions", 55, 200 },
@@ -77,11 +77,11 @@ public sealed class InjectedBugTests
         { 212, "transactions", 5, 200 },
         { 213, "transactions", 2, 200 },
         { 301, "queues", 1, 200 },
-        { 303, "queues", 2, 200 },
-        { 304, "queues", 4, 200 },
+        { 303, "queues", 21, 200 },
+        { 304, "queues", 3, 200 },
         { 310, "queues", 3, 200 },
         { 316, "queues", 15, 200 },
-        { 317, "queues", 17, 200 },
+        { 317, "queues", 6, 200 },
         { 402, "archive", 10, 100 },
         { 405, "archive", 4, 100 },
         { 409, "archive", 4, 100 },
@@ -96,13 +96,13 @@ public sealed class InjectedBugTests
     /// <summary>These bugs need several features or events at once. Each must violate the expected invariant.</summary>
     [Theory]
     [InlineData(501, 91, "AckedIsKept")]
-    [InlineData(502, 153, "StoredStaysReadable")]
+    [InlineData(502, 54, "StoredStaysReadable")]
     [InlineData(503, 78, "StoredStaysReadable")]
     [InlineData(504, 21, "EndsByTimeout")]
-    [InlineData(505, 1, "FullDiskGetsRoom")]
+    [InlineData(505, 30, "FullDiskGetsRoom")]
     [InlineData(701, 19, "Converges")]
-    [InlineData(801, 31, "SnapshotIsReplay")]
-    [InlineData(901, 6, "LastCopyIsKept")]
+    [InlineData(801, 2, "SnapshotIsReplay")]
+    [InlineData(901, 4, "LastCopyIsKept")]
     [InlineData(902, 25, "LastCopyIsKept")]
     [Guarantee("An accident on one node deletes nothing")]
     public void ASeedOfTheDefaultMixFindsTheBug(int script, int first, string invariant)
@@ -114,8 +114,8 @@ public sealed class InjectedBugTests
     /// <summary>Two ways to lose a record that has an intact copy. With 56, the doubt is stored but ignored.</summary>
     [Theory]
     [InlineData(905, 18, "IntactCopyIsKept")]
-    [InlineData(906, 6, "CommittedIsDurable")]
-    [InlineData(56, 6, "LeaderCompleteness")]
+    [InlineData(906, 10, "CommittedIsDurable")]
+    [InlineData(56, 34, "LeaderCompleteness")]
     public void DamageOnSeveralNodesFindsTheBug(int script, int first, string invariant) =>
         AssertIsFound(script, Swarm.OfDamage, first, Enumerable.Range(1, 500), name => name == invariant);
 
