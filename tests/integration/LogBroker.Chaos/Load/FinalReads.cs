@@ -97,10 +97,9 @@ internal sealed class FinalReads(LoadContext context)
             try
             {
                 var wanted = new FetchPartition { Topic = context.Topic, Partition = partition, Offset = next, MaxBytes = FetchBytesMax };
-                var response = await NodeClient.RetryAsync(
-                    () => client.FetchHereAsync([wanted], CallTime, bytesMax: FetchBytesMax),
+                fetched = await NodeClient.RetryAsync(
+                    () => client.ReadHereAsync(wanted, CallTime, FetchBytesMax),
                     _unreachable.Contains(node) ? TimeSpan.Zero : ResponseTime);
-                fetched = response.Partitions.Single();
             }
             catch (TimeoutException e)
             {

@@ -91,6 +91,16 @@ internal sealed class NodeClient : IAsyncDisposable
         return CallAsync(FetchMethod, request, timeout);
     }
 
+    /// <summary>The same for one partition, where a new leader that does not serve yet counts as no response.</summary>
+    /// <exception cref="RpcException">No response arrived.</exception>
+    public async Task<FetchedPartition> ReadHereAsync(FetchPartition partition, TimeSpan timeout, int bytesMax = 0)
+    {
+        FetchedPartition fetched = (await FetchHereAsync([partition], timeout, bytesMax: bytesMax)).Partitions.Single();
+        return fetched.Error is { } error && Protocol.StatusDetails.ToError(error).Code == ErrorCode.OffsetNotAvailable
+            ? throw new RpcException(new Status(StatusCode.Unavailable, error.Message))
+            : fetched;
+    }
+
     /// <summary>Returns a group's coordinator according to this node.</summary>
     public Task<FindCoordinatorResponse> FindCoordinatorAsync(string group, TimeSpan timeout) =>
         CallAsync(FindCoordinatorMethod, new FindCoordinatorRequest { Group = group }, timeout);

@@ -139,9 +139,7 @@ internal sealed class KeyedLoad : IAsyncDisposable
         try
         {
             var wanted = new FetchPartition { Topic = Topic, Partition = partition, Offset = offset };
-            FetchedPartition fetched = (await _replicas[node].FetchHereAsync([wanted], CallTime)).Partitions.Single();
-            Protocol.BrokerError? error = fetched.Error is null ? null : Protocol.StatusDetails.ToError(fetched.Error);
-            return error?.Code == Protocol.ErrorCode.OffsetNotAvailable ? null : fetched;
+            return await _replicas[node].ReadHereAsync(wanted, CallTime);
         }
         catch (RpcException)
         {

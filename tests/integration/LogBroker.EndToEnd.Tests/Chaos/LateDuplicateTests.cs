@@ -180,7 +180,7 @@ public sealed class LateDuplicateTests
         while (true)
         {
             var wanted = new FetchPartition { Topic = topic, Offset = next };
-            var fetched = (await NodeClient.RetryAsync(() => node.FetchHereAsync([wanted], CallTime), WaitLimit)).Partitions.Single();
+            var fetched = await NodeClient.RetryAsync(() => node.ReadHereAsync(wanted, CallTime), WaitLimit);
             if (fetched.Error is not null || fetched.Batches.Length == 0)
             {
                 return records.Where(r => r.Value == new RecordValue(Writer, number)).Select(r => r.Offset).FirstOrDefault(-1);

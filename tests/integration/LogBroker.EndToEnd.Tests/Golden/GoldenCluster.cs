@@ -134,7 +134,7 @@ internal static class GoldenCluster
         await using var client = new NodeClient(cluster.Network.ClientAddress(node));
         try
         {
-            return (await client.FetchHereAsync([new FetchPartition { Topic = Topic, Offset = offset }], CallTime)).Partitions.Single();
+            return await client.ReadHereAsync(new FetchPartition { Topic = Topic, Offset = offset }, CallTime);
         }
         catch (RpcException)
         {
