@@ -68,7 +68,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         // Hosting of partitions.
         var opener = new PartitionOpener(env, threads, directory, Plugins);
         _scans = new LogScans(threads, _changes);
-        var hosting = new TopicHosting(self, logs, peers, threads, directory, cluster, opener, _scans, Plugins);
+        var hosting = new TopicHosting(self, logs, peers, threads, directory, cluster, _changes, opener, _scans, Plugins);
         _metadata = new MetadataFollower(self, logs, peers, threads, directory, _changes, cluster, opener, hosting);
         var renewal = new DiskRenewal(self, logs, peers, threads, directory, _changes, cluster, _metadata, _scans);
 
@@ -78,7 +78,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
         Features = new ClusterFeatures(self, peers, cluster, controller, watches);
         var defaults = new DefaultsCommands(self, logs, threads, cluster, controller, Features);
         Defaults = defaults;
-        var membership = new Membership(self, logs, peers, threads, directory, _changes, cluster, controller, _metadata, defaults);
+        var membership = new Membership(
+            self, logs, peers, threads, directory, _changes, cluster, controller, () => _metadata.Start(null, default), defaults);
         _topics = new TopicCommands(self, peers, threads, directory, _changes, cluster, controller, watches);
         Access = new AccessCommands(cluster, controller);
         _leaderships = new Leaderships(self, peers, cluster, controller, watches);
@@ -146,8 +147,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _messages.On<MetadataAppliedMessage>((from, message) => snapshots.Receive(from, message.Frame));
 
         // Recovery from a lost majority.
-        var recovery = new SurvivorRecovery(
-            self, logs, peers, threads, directory, _changes, _metadata, archive.OpenForRecovery(_changes));
+        RecoveryStore store = archive.OpenForRecovery(_changes);
+        var recovery = new SurvivorRecovery(self, logs, peers, threads, directory, _changes, _metadata, store);
         _messages.On<RecoveryReported>((from, message) => recovery.Receive(from, message.Report));
         _messages.On<RecoveryDecided>((_, message) => recovery.Receive(message.Decision));
 
@@ -159,16 +160,18 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _copies = new CopyClient(env);
         var repairParts = new RepairParts(env, cluster, replicaLogs, new QuarantinedFiles(logs, _changes, cluster, _scans), _copies, waits);
         var repairs = new ReplicaRepairs(repairParts, threads, _changes, hosting, _metadata, states);
-        var singleNode = new SingleNodeRecoveries(repairParts, _changes, hosting);
+        var singleNode = new SingleNodeRecoveries(repairParts, store, hosting);
+        states.PrepareChosen = new ChosenReplicas(repairParts, store, _changes, _scans).Prepare;
         _recoveries = new PartitionRecoveries(self, peers, cluster, controller, Features, states, singleNode);
         _messages.On<ReplicaStatesMessage>((from, message) => states.Receive(from, message.Frame));
         _messages.On<CopiesRequestMessage>((from, message) => copyServer.OnRequest(from, message.Frame));
         _messages.On<CopiesResponseMessage>((_, message) => _copies.OnResponse(message.Frame));
 
         // Scrubbing.
-        var scrubParts = new ScrubParts(threads, _scans, cluster, _copies, states);
-        _scrubber = new Scrubber(scrubParts, env, settings.ScrubPeriodMs, waits, watches);
-        Plugins.Add(new ScrubBeforeRemoval(scrubParts));
+        var scrubParts = new ScrubParts(self, _scans, cluster, _copies, states);
+        var scrubs = new ScrubDriver(self, threads);
+        _scrubber = new Scrubber(scrubParts, scrubs, env, settings.ScrubPeriodMs, waits);
+        Plugins.Add(new ScrubBeforeRemoval(scrubParts, scrubs));
 
         // Requests of clients, and those that other nodes forward.
         var imports = new MirrorImports(cluster, env.Budget, barrier);
@@ -185,7 +188,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _messages.On<ForwardedResponse>((_, response) => _calls.Handle(response));
 
         // The tick. The state of the peers comes first, because the replicas depend on it.
-        var replicas = new ReplicaTicks(self, logs, peers, threads, _changes, cluster, hosting, repairs);
+        var quarantined = new QuarantinedRetention(repairParts, hosting, barrier.Pass);
+        var replicas = new ReplicaTicks(self, logs, peers, threads, _changes, cluster, hosting, repairs, quarantined);
         var health = new HealthMonitor(self, logs, peers, threads, cluster);
         _ticks = new NodeTicks(self, _changes);
         _ticks.Add(() => health.Tick((int)_ticks.Interval.TotalMilliseconds));
@@ -195,7 +199,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
             _ticks.Add(watches.Tick, _registry.Tick, _calls.Tick, _leaderships.Tick, moves.Tick, balance.Tick, _copies.Tick, repairs.Tick);
         }
 
-        _ticks.Add(replicas.Tick, TickPlugins, replicas.Maintain, _scrubber.Tick, defaults.Tick, () => clockFile.Tick(self, threads));
+        _ticks.Add(replicas.Tick, TickPlugins, replicas.Maintain, scrubs.Tick, defaults.Tick, () => clockFile.Tick(self, threads));
 
         CoordinatorTopic TopicOf(CoordinatorTopicPlan plan) => new(self, plan, peers, cluster, controller, _topics, watches);
     }

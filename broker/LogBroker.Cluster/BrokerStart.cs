@@ -210,7 +210,7 @@ internal sealed class BrokerStart
         if (!directory.IsRestored && SingleNodeFiles.AreCopied(directory, state))
         {
             BrokerLog.SingleNodeCopied(log);
-            directory.SignalRestore();
+            DataDirectory.SignalRestore(deps.Disk, directory.Path);
         }
 
         SingleNodeFiles.Accept(directory, state);

@@ -10,7 +10,7 @@ namespace LogBroker.Cluster;
 /// </summary>
 internal sealed class ReplicaTicks(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, ChangeLock changes, ClusterView cluster,
-    TopicHosting hosting, ReplicaRepairs repairs)
+    TopicHosting hosting, ReplicaRepairs repairs, QuarantinedRetention quarantined)
 {
     /// <summary>Sweeps between two repairs of silently lost messages.</summary>
     private const int RepairSweeps = 3;
@@ -69,6 +69,7 @@ internal sealed class ReplicaTicks(
             replica.Maintain();
         }
 
+        quarantined.Check();
         logs.DeletedSegments.Sweep();
         if (hosted.Topics.Any(t => t.Partitions.Any(p => p is HostedPartition.Postponed)))
         {

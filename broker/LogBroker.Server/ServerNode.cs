@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using Grpc.HealthCheck;
 using LogBroker.Cluster;
 using LogBroker.Coordinators;
-using LogBroker.Metadata;
+using LogBroker.Hosting;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Rpc.Server;

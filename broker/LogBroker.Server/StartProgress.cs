@@ -1,4 +1,4 @@
-using LogBroker.Metadata;
+using LogBroker.Hosting;
 using LogBroker.Server.Process;
 using LogBroker.Server.Stopping;
 

@@ -25,9 +25,11 @@ internal readonly record struct BatchId(Offset Next, Epoch Epoch, uint Crc)
     {
         Span<byte> header = stackalloc byte[BatchHeader.Bytes];
         slice.CopyTo(0, header);
-        var batch = new RecordBatch(header);
-        return new BatchId(batch.NextOffset, batch.LeaderEpoch, ObjectName.CrcOf(batch));
+        return Of(new RecordBatch(header));
     }
+
+    /// <summary>Needs only the header.</summary>
+    public static BatchId Of(RecordBatch batch) => new(batch.NextOffset, batch.LeaderEpoch, ObjectName.CrcOf(batch));
 
     /// <summary>The committed batch that has an offset. Reads the disk.</summary>
     /// <exception cref="ArchiveException">The log does not have it.</exception>

@@ -32,7 +32,7 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
         ArchiveGauges.Observe(node.Env.Metrics.Meter, _led, _reader);
     }
 
-    /// <summary>Opens the store for a recovery from a lost majority, which runs before any replica.</summary>
+    /// <summary>Opens the store for recoveries, which have no running replica.</summary>
     public RecoveryStore OpenForRecovery(ChangeLock changes) => new(_node, _reader, changes);
 
     public void Attach(PartitionReplica replica)

@@ -10,7 +10,8 @@ namespace LogBroker.Metadata;
 ///   Elsewhere    the metadata gives this node a replica           (opening)
 ///   Open         its log has a CloseReason, the partition was     (opening), once the replica has stopped
 ///                recovered, or the data directory is stale
-///   Quarantined  a repair has succeeded, or it was recovered      (opening)
+///   Quarantined  a repair has succeeded, its damaged segment      (opening)
+///                was deleted, or it was recovered
 ///   Postponed    at each retry                                    (opening)
 ///   Open, Postponed  a finished move no longer needs it           Elsewhere
 ///
@@ -19,7 +20,8 @@ namespace LogBroker.Metadata;
 ///                the log has a ResourceShortage                   Postponed
 ///                this node has neither an assignment nor files    Elsewhere
 /// </code>
-/// <see cref="PartitionOpener"/> does the opening. The deletion of its topic ends any state.
+/// <c>PartitionOpener</c> does the opening, and <see cref="MayBecome"/> is asserted at each transition.
+/// The deletion of its topic ends any state.
 /// </summary>
 internal abstract class HostedPartition
 {
@@ -52,8 +54,9 @@ internal abstract class HostedPartition
     /// <summary>Two replicas never run on one log. A move stops its replica only after clients are sent elsewhere.</summary>
     public bool MayBecome(HostedPartition next) => next == this || (this, next) switch
     {
+        _ when next.Index != Index => false,
         (Open, Elsewhere) => true,
-        (Open open, _) => open.Replica.IsStopped,
+        (Open open, _) => open.Replica.IsStopped && open.Replica != next.Replica,
         _ => true,
     };
 

@@ -13,7 +13,7 @@ namespace LogBroker.Metadata;
 /// </summary>
 internal sealed class MetadataSnapshots(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, ChangeLock changes, ClusterView cluster,
-    Controller controller, TopicHosting hosting, ClusterFeatures features, TickWatches watches) : IReplicaPlugin
+    Controller controller, ITopicHosting hosting, ClusterFeatures features, TickWatches watches) : IReplicaPlugin
 {
     /// <summary>The pause between rounds. Live followers copy a snapshot meanwhile, so that the trim does not reset them.</summary>
     private const int PauseMs = 1_000;

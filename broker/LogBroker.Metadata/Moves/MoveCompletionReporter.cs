@@ -8,7 +8,7 @@ namespace LogBroker.Metadata;
 /// when there is none.
 /// </summary>
 internal sealed class MoveCompletionReporter(
-    LocalNode self, PeerRouter peers, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, TopicHosting hosting,
+    LocalNode self, PeerRouter peers, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, ITopicHosting hosting,
     MoveCompletions moveCompletions)
 {
     private const int RepeatTicks = 10;

@@ -13,7 +13,7 @@ namespace LogBroker.Metadata;
 /// </summary>
 internal sealed class Membership(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
-    ClusterView cluster, Controller controller, MetadataFollower metadata, DefaultsCommands defaults)
+    ClusterView cluster, Controller controller, Func<Task<BrokerError?>> openMetadata, DefaultsCommands defaults)
 {
     private const int QueryTicks = 10;
     private const int RegisterTicks = 10;
@@ -315,7 +315,7 @@ internal sealed class Membership(
         }
 
         peers.Joined(members.Cluster);
-        if (await metadata.Start(null, CancellationToken.None) is { } error)
+        if (await openMetadata() is { } error)
         {
             ControlLog.MetadataUnreadable(self.Log, error.Message);
         }

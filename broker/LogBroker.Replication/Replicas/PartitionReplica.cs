@@ -355,8 +355,14 @@ internal sealed class PartitionReplica
                 Core.Resign();
                 Outbox.Send(Core.TakeReady().Messages);
                 _acks.FailAll(why);
+                bool isQuarantined = reason is not null && Log.CloseReason is LogDamage;
+                if (isQuarantined)
+                {
+                    _maintenance.StoreHighWatermark(); // it limits what a repair or a recovery does with damaged batches
+                }
+
                 Stop(why);
-                if (reason is not null && Log.CloseReason is LogDamage)
+                if (isQuarantined)
                 {
                     Log.CloseForRepair();
                 }

@@ -15,6 +15,6 @@ public readonly record struct RecoveredEnd(LogPosition Position, long AtMs)
 /// <summary>The log from which a recovered partition continues.</summary>
 /// <param name="Replica">Its node, and that node's data directory. Another directory does not have this log.</param>
 /// <param name="Start">Its first offset.</param>
-/// <param name="LastEpoch">Its last epoch before the recovery.</param>
+/// <param name="LastEpoch">Its last epoch before the recovery; none if the recovery empties batches (R70).</param>
 /// <param name="ReassignmentId">The id of the assignment that has only this replica.</param>
 public sealed record RecoverySource(FormedVoter Replica, Offset Start, Epoch LastEpoch, long ReassignmentId);

@@ -1,4 +1,5 @@
 using LogBroker.Cluster;
+using LogBroker.Hosting;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;

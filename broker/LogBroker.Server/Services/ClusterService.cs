@@ -1,6 +1,7 @@
 using System.Globalization;
 using Grpc.Core;
 using LogBroker.Cluster;
+using LogBroker.Hosting;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;

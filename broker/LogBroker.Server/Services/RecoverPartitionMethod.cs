@@ -1,5 +1,6 @@
 using Grpc.Core;
 using LogBroker.Cluster;
+using LogBroker.Hosting;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
@@ -51,6 +52,7 @@ internal sealed class RecoverPartitionMethod(IBroker broker)
         },
         EmptiedTransactions = { plan.EmptiedTransactions.Select(ToMessage) },
         Compacted = plan.IsCompacted,
+        KeepsEnd = plan.KeepsEnd,
     };
 
     private static RecoverPartitionResponse.Types.Transaction ToMessage(OpenTransaction transaction) => new()

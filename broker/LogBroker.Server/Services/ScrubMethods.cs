@@ -1,5 +1,6 @@
 using Grpc.Core;
 using LogBroker.Cluster;
+using LogBroker.Hosting;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Server.Errors;

@@ -13,11 +13,15 @@ public sealed partial class DataDirectory
     /// <summary>True when an operator has signalled that all nodes start from backups: see <see cref="RemoveRestoreSignal"/>.</summary>
     public bool IsRestored => _disk.FileExists(Path + "/" + RestoreSignalName);
 
-    /// <summary>Creates the restore signal, which must not exist, as an operator would. Durable when it returns.</summary>
-    public void SignalRestore()
+    /// <summary>Creates the restore signal in a data directory, as an operator would. Durable when it returns.</summary>
+    public static void SignalRestore(IDisk disk, string path)
     {
-        _disk.Open(Path + "/" + RestoreSignalName, DiskAccess.CreateNew).Dispose();
-        _disk.SyncDirectory(Path);
+        if (!disk.FileExists(path + "/" + RestoreSignalName))
+        {
+            disk.Open(path + "/" + RestoreSignalName, DiskAccess.CreateNew).Dispose();
+        }
+
+        disk.SyncDirectory(path);
     }
 
     /// <summary>Removes the restore signal. Call after all changes of the restore are durable.</summary>

@@ -5,7 +5,7 @@ namespace LogBroker.Storage;
 /// <summary>Recognizes the names that the broker gives its files and directories. It deletes no others. Pure.</summary>
 public static partial class OwnFiles
 {
-    /// <summary>True for a segment, an index, a saved cut and <c>log-start</c>, and for their temporary files.</summary>
+    /// <summary>True for a segment, an index, a saved cut, <c>log-start</c> and <c>cut.signal</c>, and for their temporary files.</summary>
     public static bool IsOfLog(string name) => LogFile().IsMatch(name);
 
     public static bool IsOfSearchIndex(string name) => SearchIndexFile().IsMatch(name);
@@ -17,7 +17,7 @@ public static partial class OwnFiles
     internal static bool IsOfRocksDb(DiskEntry entry) =>
         !entry.IsDirectory && (entry.Name == RocksStore.DamagedName || RocksDbFile().IsMatch(entry.Name));
 
-    [GeneratedRegex(@"^([0-9]{20}(\.log|\.index|\.timeindex|\.cleaned|(\.[0-9]+)+\.cut)+|log-start)(\.tmp)?$")]
+    [GeneratedRegex(@"^([0-9]{20}(\.log|\.index|\.timeindex|\.cleaned|(\.[0-9]+)+\.cut)+|log-start|cut\.signal)(\.tmp)?$")]
     private static partial Regex LogFile();
 
     [GeneratedRegex(@"^[0-9]{20}-[0-9]{20}\.words$")]

@@ -12,6 +12,7 @@ internal readonly record struct SegmentPiece(long Position, byte[] Bytes);
 internal sealed class JournalContents : IDisposable
 {
     private const int PieceBytesMax = 1 << 20;
+    private const int BlockBytes = 4096;
     private const int FileBytesMax = 64 << 20;
 
     private readonly IDisk _disk;
@@ -40,7 +41,7 @@ internal sealed class JournalContents : IDisposable
     /// <summary>Why acknowledged records may be missing (J6), or null. <see cref="PiecesOf"/> may find a reason too.</summary>
     public string? Damage { get; private set; }
 
-    /// <summary>The first read that failed, or null. It counts as <see cref="Damage"/> too, but may succeed another time.</summary>
+    /// <summary>The journal's first failed read, or null. It counts as <see cref="Damage"/> too, but may succeed later.</summary>
     public DiskReadException? ReadError { get; private set; }
 
     /// <summary>The paths below <c>topics/</c> of the segments that have entries.</summary>
@@ -63,7 +64,7 @@ internal sealed class JournalContents : IDisposable
 
             foreach (SegmentPiece piece in PiecesOf(name, segment))
             {
-                segment.Write(piece.Position, piece.Bytes);
+                Write(segment, piece);
                 bytes += piece.Bytes.Length;
             }
 
@@ -108,6 +109,41 @@ internal sealed class JournalContents : IDisposable
     {
         ReadError ??= error;
         Damage ??= error.Message;
+    }
+
+    private static bool CanRead(IDiskFile segment, long position, int bytes)
+    {
+        try
+        {
+            _ = segment.Read(position, new byte[bytes]);
+            return true;
+        }
+        catch (DiskReadException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>A write of part of a block reads that block first. So it fails at an unreadable one, which is then left out.</summary>
+    private void Write(IDiskFile segment, SegmentPiece piece)
+    {
+        try
+        {
+            segment.Write(piece.Position, piece.Bytes);
+        }
+        catch (DiskFailedException e) when (!CanRead(segment, piece.Position, piece.Bytes.Length))
+        {
+            long middle = (piece.Position + (piece.Bytes.Length / 2)) / BlockBytes * BlockBytes;
+            int first = (int)((middle > piece.Position ? middle : middle + BlockBytes) - piece.Position);
+            if (first >= piece.Bytes.Length)
+            {
+                Damage ??= e.Message;
+                return;
+            }
+
+            Write(segment, new SegmentPiece(piece.Position, piece.Bytes[..first]));
+            Write(segment, new SegmentPiece(piece.Position + first, piece.Bytes[first..]));
+        }
     }
 
     /// <summary>Null if an operator has removed the segment. Any other failure is thrown, so that the journal stays.</summary>
@@ -229,9 +265,9 @@ internal sealed class JournalContents : IDisposable
 
             Damage ??= $"{segment.Path} is damaged or was replaced: it does not fit the journal before byte {entry.Position}";
         }
-        catch (DiskReadException e)
+        catch (DiskReadException)
         {
-            OnReadError(e);
+            return true; // the error may pass, and the journal may have the only copy; otherwise it quarantines the partition
         }
 
         return false;

@@ -80,22 +80,8 @@ internal sealed class LogRetention(
         roller.RollIfDue(nowMs, retentionMs);
         SegmentMap map = log.Map;
         limit = Offset.Min(limit, Offset.Min(log.Bounds.HighWatermark, log.Bounds.Flushed));
-        long totalBytes = map.Bytes;
-        int dropCount = 0;
-        while (dropCount < map.Segments.Length - 1)
-        {
-            Segment segment = map.Segments[dropCount];
-            bool isBeyondSize = retentionBytes >= 0 && totalBytes - segment.Bytes >= retentionBytes;
-            if (segment.NextOffset > limit || !(isBeyondSize || segment.HasExpired(retentionMs, nowMs)))
-            {
-                break;
-            }
-
-            totalBytes -= segment.Bytes;
-            dropCount++;
-        }
-
-        return dropCount > 0 ? Offset.Max(log.Bounds.LogStart, map.Segments[dropCount].Base) : log.Bounds.LogStart;
+        IEnumerable<SegmentInfo> segments = map.Segments.Select(static each => new SegmentInfo(each.Base, each.Bytes, -1, each.Times));
+        return Offset.Max(log.Bounds.LogStart, new RetentionRule(retentionMs, retentionBytes, nowMs).StartOf(segments, map.Bytes, limit));
     }
 
     public void SetUnknownAppendTimes(AppendTime now)

@@ -234,6 +234,9 @@ public sealed class PartitionLog : IDisposable
     /// </summary>
     public SegmentScrub? Scrub(Offset from, Offset until) => SegmentScrub.Begin(_log, from, until);
 
+    /// <summary>Begins to verify the epoch markers after the last record. Null without any, or if the log is dirty. Any thread.</summary>
+    public SegmentScrub? ScrubLastMarkers() => SegmentScrub.BeginAtEnd(_log);
+
     /// <summary>
     /// Returns the nearest batch boundaries at or before an offset, and at or after it. Both are the offset itself at the log end, or if
     /// the batch cannot be read. Only for the writer.

@@ -42,7 +42,7 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
     }
 
     /// <summary>Null if the log has lost its end, or the state store does not describe it. Only reads.</summary>
-    public OnlyCopy? AsOnlyCopy() => OnlyCopy.Of(_files);
+    public DamagedLog? AsDamagedLog() => DamagedLog.Of(_files);
 
     /// <summary>True if the damaged segment has been deleted since, as retention may do while a reader finds the damage.</summary>
     public bool HasDeleted(LogDamage damage) =>
@@ -80,6 +80,24 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
         StoredLogStart.Put(batch, id, LoadEpochs().RepeatedMarkerAt(start));
         env.StoreState(batch, "log start of a damaged partition");
     }
+
+    /// <summary>The log start that the topic's retention calls for, at most a limit, by what the checkpoint knows. Only reads.</summary>
+    public Offset RetentionStart(long deletionClockMs, Offset limit)
+    {
+        if (!config.HasDeletePolicy || RecoveryCheckpoint.Load(env.State, id) is not { } checkpoint)
+        {
+            return Offset.Zero;
+        }
+
+        Dictionary<Offset, SegmentInfo> known = checkpoint.Segments.ToDictionary(info => info.Base);
+        SegmentInfo[] segments =
+            [.. ListBases().Select(first => known.GetValueOrDefault(first, new SegmentInfo(first, 0, -1, SegmentTimes.None)))];
+        var retention = new RetentionRule(config.RetentionMs, config.RetentionBytes, deletionClockMs);
+        return retention.StartOf(segments, segments.Sum(info => info.Bytes), Offset.Min(limit, checkpoint.FileBase));
+    }
+
+    /// <summary>The offset up to which the log was flushed, or 0. Only reads.</summary>
+    public Offset LoadCheckpoint() => RecoveryCheckpoint.Load(env.State, id)?.Position.Offset ?? Offset.Zero;
 
     /// <summary>The stored log start. Only reads.</summary>
     public Offset LoadStart() => StoredLogStart.Load(env.State, id)?.Start ?? Offset.Zero;

@@ -122,6 +122,9 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
     /// <summary>True if a byte of the file with this base offset lies before the checkpoint.</summary>
     public bool Covers(Offset fileBase, long position) => fileBase < FileBase || (fileBase == FileBase && position < FileBytes);
 
+    /// <summary>The length of a segment up to the checkpoint, or null.</summary>
+    public long? BytesOf(Offset baseOffset) => baseOffset == FileBase ? FileBytes : InfoOf(baseOffset)?.Bytes;
+
     /// <summary>The stored metadata of a segment, or null.</summary>
     public SegmentInfo? InfoOf(Offset baseOffset)
     {

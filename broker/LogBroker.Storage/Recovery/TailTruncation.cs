@@ -42,7 +42,7 @@ internal sealed class TailTruncation(RecoveringLog log, LogOpenOptions options)
             log.Env.State.Write(batch, sync: true);
         }
 
-        if (isDamage && dataEnd > position)
+        if (replacesFile && _savesBytes && dataEnd > position)
         {
             SaveCutFile(segment, position, dataEnd);
         }

@@ -22,6 +22,9 @@ public readonly record struct VerifiedBatches(Offset Until, bool EndsSegment);
 /// <summary>A log as it is now, for the repair of another replica. Its calls may block, and change nothing. Any thread.</summary>
 public interface ICopySource
 {
+    /// <summary>The end of the log, or of its part before the checkpoint.</summary>
+    Offset End { get; }
+
     /// <summary>Reads the batch with an epoch and an offset, and some after it.</summary>
     /// <exception cref="DiskException">The directory could not be listed, or the process is at a limit.</exception>
     BatchCopies Read(LogPosition wanted);
@@ -31,6 +34,14 @@ public interface ICopySource
     /// <param name="isFromSegmentStart">False to begin at the offset.</param>
     /// <exception cref="DiskException">The directory could not be listed, or the process is at a limit.</exception>
     VerifiedBatches? Verify(Offset offset, bool isFromSegmentStart);
+
+    /// <summary>The next offset after the batch that holds one, at which an intact batch may begin; null at the end.</summary>
+    /// <exception cref="DiskException">The directory could not be listed, or the process is at a limit.</exception>
+    Offset? FindNextBatch(Offset offset);
+
+    /// <summary>The header of the batch that holds an offset, even if the rest of it is damaged; empty if it cannot be found.</summary>
+    /// <exception cref="DiskException">The directory could not be listed, or the process is at a limit.</exception>
+    byte[] FindHeader(Offset offset);
 }
 
 /// <summary>
@@ -47,6 +58,8 @@ internal sealed class CopySource(LogEnvironment env, PartitionId id, string dire
     : ICopySource
 {
     private const int BytesMax = 1024 * 1024;
+
+    public Offset End => end;
 
     public BatchCopies Read(LogPosition wanted)
     {
@@ -67,17 +80,14 @@ internal sealed class CopySource(LogEnvironment env, PartitionId id, string dire
     public VerifiedBatches? Verify(Offset offset, bool isFromSegmentStart)
     {
         Offset held = Offset.Max(offset, StoredLogStart.Load(env.State, id)?.Start ?? Offset.Zero);
-        Offset[] bases = SegmentName.ListBases(env.Disk, directory);
-        Offset baseOffset = bases.LastOrDefault(candidate => candidate <= held, Offset.None);
+        (Offset baseOffset, Offset until) = SegmentOf(held);
         if (baseOffset == Offset.None || held >= end)
         {
             return null;
         }
 
-        Offset until = Offset.Min(end, bases.FirstOrDefault(next => next > baseOffset, end));
         Offset from = isFromSegmentStart ? baseOffset : Offset.Max(offset, baseOffset);
-        using var file = new FileWindow(env, SegmentName.PathOf(directory, baseOffset, SegmentName.Log));
-        var intact = new IntactBatches(file, baseOffset, epochs, () => IndexOf(baseOffset));
+        using FileWindow file = Open(baseOffset, until, out IntactBatches intact);
         for (long bytes = 0; from < until && bytes < SegmentCheck.StepBytesMax; bytes += intact.Current.Length)
         {
             if (!intact.TryFind(from) || intact.Damage is not null)
@@ -89,6 +99,51 @@ internal sealed class CopySource(LogEnvironment env, PartitionId id, string dire
         }
 
         return new VerifiedBatches(Offset.Min(from, until), EndsSegment: from >= until);
+    }
+
+    public Offset? FindNextBatch(Offset offset)
+    {
+        Offset start = StoredLogStart.Load(env.State, id)?.Start ?? Offset.Zero;
+        (Offset baseOffset, Offset until) = SegmentOf(offset);
+        if (offset >= Offset.Max(start, end))
+        {
+            return null;
+        }
+
+        if (offset < start || baseOffset == Offset.None)
+        {
+            return offset < start ? start : until;
+        }
+
+        using FileWindow file = Open(baseOffset, until, out IntactBatches intact);
+        return intact.TryFind(offset) ? new RecordBatch(intact.Current.Span).NextOffset : intact.SkipDamage(offset);
+    }
+
+    public byte[] FindHeader(Offset offset)
+    {
+        (Offset baseOffset, Offset until) = SegmentOf(offset);
+        if (baseOffset == Offset.None)
+        {
+            return [];
+        }
+
+        using FileWindow file = Open(baseOffset, until, out IntactBatches intact);
+        return intact.FindHeader(offset);
+    }
+
+    /// <summary>The last file that begins at or before an offset, or none; and where the next begins, or else the log ends.</summary>
+    private (Offset Base, Offset Until) SegmentOf(Offset offset)
+    {
+        Offset[] bases = SegmentName.ListBases(env.Disk, directory);
+        return (bases.LastOrDefault(first => first <= offset, Offset.None), Offset.Min(end, bases.FirstOrDefault(b => b > offset, end)));
+    }
+
+    private FileWindow Open(Offset baseOffset, Offset until, out IntactBatches intact)
+    {
+        var file = new FileWindow(env, SegmentName.PathOf(directory, baseOffset, SegmentName.Log));
+        long? bytes = segments is null ? RecoveryCheckpoint.Load(env.State, id)?.BytesOf(baseOffset) : OpenSegment(baseOffset)?.Bytes;
+        intact = new IntactBatches(file, baseOffset, epochs, () => IndexOf(baseOffset), until, bytes);
+        return file;
     }
 
     /// <summary>A trim may put the start inside a batch, where no empty log can begin.</summary>
@@ -110,17 +165,16 @@ internal sealed class CopySource(LogEnvironment env, PartitionId id, string dire
 
     private ReadOnlyMemory<byte> ReadBatches(Offset from)
     {
-        Offset baseOffset = SegmentName.ListBases(env.Disk, directory).LastOrDefault(candidate => candidate <= from, Offset.None);
+        (Offset baseOffset, Offset until) = SegmentOf(from);
         if (baseOffset == Offset.None)
         {
             return default;
         }
 
-        using var file = new FileWindow(env, SegmentName.PathOf(directory, baseOffset, SegmentName.Log));
-        var intact = new IntactBatches(file, baseOffset, epochs, () => IndexOf(baseOffset));
+        using FileWindow file = Open(baseOffset, until, out IntactBatches intact);
         var copies = new ArrayBufferWriter<byte>();
-        Offset until = Offset.Min(end, epochs.NextStartAfter(from));
-        while (from < until && intact.TryFind(from))
+        Offset epochEnd = Offset.Min(end, epochs.NextStartAfter(from));
+        while (from < epochEnd && intact.TryFind(from))
         {
             if (copies.WrittenCount > 0 && copies.WrittenCount + intact.Current.Length > BytesMax)
             {
@@ -134,7 +188,9 @@ internal sealed class CopySource(LogEnvironment env, PartitionId id, string dire
         return copies.WrittenMemory;
     }
 
-    private IndexEntries? IndexOf(Offset baseOffset) => segments?.Segments.FirstOrDefault(open => open.Base == baseOffset) is { } segment
+    private Segment? OpenSegment(Offset baseOffset) => segments?.Segments.FirstOrDefault(open => open.Base == baseOffset);
+
+    private IndexEntries? IndexOf(Offset baseOffset) => OpenSegment(baseOffset) is { } segment
         ? segment.Index.TryEntries(env.Disk, segment.Bytes)
         : new SegmentIndex(directory, baseOffset).TryLoadOffsets(env.Disk);
 }

@@ -5,19 +5,23 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// Finds the intact batches of a segment file, also after damage, in ascending order. A checksum covers neither offset nor epoch, so a
-/// batch counts only where its offset was expected: from the headers before it, from the index, or from a copy of the previous batch.
-/// Not thread-safe.
+/// batch counts only where its offset was expected: from the headers before or after it, from the index, or from a copy of the previous
+/// batch. Not thread-safe.
 /// </summary>
 /// <param name="file">The file.</param>
 /// <param name="baseOffset">Its first offset.</param>
 /// <param name="epochs">The log's epoch markers.</param>
 /// <param name="loadIndex">Called at most once, and only to skip batches.</param>
-internal sealed class IntactBatches(FileWindow file, Offset baseOffset, LogEpochs epochs, Func<IndexEntries?> loadIndex)
+/// <param name="end">The offset after its last batch, or after the last one that is wanted.</param>
+/// <param name="endPosition">The byte at which that batch, or the markers after it, end; null if that is unknown.</param>
+internal sealed class IntactBatches(
+    FileWindow file, Offset baseOffset, LogEpochs epochs, Func<IndexEntries?> loadIndex, Offset end, long? endPosition)
 {
     private readonly ImmutableArray<EpochRow> _markers = epochs.MarkersFrom(baseOffset);
     private readonly Lazy<IndexEntries?> _index = new(loadIndex, LazyThreadSafetyMode.None);
     private Place _known = new(0, baseOffset, 0);
     private Place _afterCopies = new(0, baseOffset, 0);
+    private (Place Damaged, Place? Behind)? _searched;
 
     /// <summary>The batch that was found last, valid until the next search.</summary>
     public ReadOnlyMemory<byte> Current { get; private set; }
@@ -25,7 +29,7 @@ internal sealed class IntactBatches(FileWindow file, Offset baseOffset, LogEpoch
     /// <summary>The first invalid epoch marker, or batch that was wanted; else null.</summary>
     public LogDamage? Damage { get; private set; }
 
-    /// <summary>Finds the batch that holds an offset. False if it is damaged, or hidden by a damaged header before it.</summary>
+    /// <summary>Finds the batch that holds an offset. False if it is damaged, or hidden between two damaged headers.</summary>
     public bool TryFind(Offset offset)
     {
         if (offset > _known.Next)
@@ -40,8 +44,35 @@ internal sealed class IntactBatches(FileWindow file, Offset baseOffset, LogEpoch
             return true;
         }
 
+        if (_known.Next < offset && FindBehindDamage() is { } behind && behind.Next <= offset)
+        {
+            _known = behind;
+            return TryFind(offset);
+        }
+
         Report(PassMarkers(_known).Position, $"the batch with offset {offset} is damaged or missing");
         return false;
+    }
+
+    /// <summary>The header of the batch that holds an offset, even if the rest of that batch is damaged; empty if it is hidden.</summary>
+    public byte[] FindHeader(Offset offset)
+    {
+        if (TryFind(offset))
+        {
+            return Current[..BatchHeader.Bytes].ToArray();
+        }
+
+        long position = PassMarkers(_known).Position;
+        return TryReadHeader(position, out RecordBatch header) && header.BaseOffset <= offset && offset < header.NextOffset
+            ? file.At(position, BatchHeader.Bytes).ToArray()
+            : [];
+    }
+
+    /// <summary>Checks the epoch markers after the last record. It needs the byte at which they end.</summary>
+    public void CheckLastMarkers()
+    {
+        int before = _markers.Count(marker => marker.Start < end);
+        _ = PassMarkers(new Place(endPosition!.Value - _markers.Skip(before).Sum(marker => marker.Length), end, before));
     }
 
     /// <summary>Notes a copy of the batch that was not found. Unless compaction has changed one of them, they are equally long.</summary>
@@ -54,20 +85,38 @@ internal sealed class IntactBatches(FileWindow file, Offset baseOffset, LogEpoch
         }
     }
 
-    /// <summary>The first offset after one that was not found at which a batch is; <paramref name="end"/> if there is none.</summary>
-    public Offset SkipDamage(Offset damaged, Offset end)
+    /// <summary>The first offset after one that was not found at which a batch is; the end if there is none.</summary>
+    public Offset SkipDamage(Offset damaged)
     {
+        if (_known.Next > damaged)
+        {
+            return Offset.Min(_known.Next, end); // an earlier call has got that far
+        }
+
         long damagedAt = _known.Position;
-        if (TrySkipByHeaders(damaged, end))
+        if (TrySkipByHeaders(damaged))
         {
             return _known.Next;
         }
 
-        Offset next = TrySkipByIndex(damaged, end) ? _known.Next : end;
-        return TrySkipBySearch(damagedAt, damaged, next) ? _known.Next : next;
+        (Offset next, long? position) = TrySkipByIndex(damaged) ? (_known.Next, _known.Position) : (end, endPosition);
+        return position is { } known && TrySkipBySearch(damagedAt, damaged, next, known) ? _known.Next : next;
     }
 
-    private bool TrySkipByHeaders(Offset damaged, Offset end)
+    /// <summary>The next intact batch after the known place, or null. It is searched for once, not for each offset in between.</summary>
+    private Place? FindBehindDamage()
+    {
+        Place damaged = _known;
+        if (_searched?.Damaged != damaged)
+        {
+            _searched = (damaged, SkipDamage(damaged.Next) < end ? _known : null);
+            _known = damaged;
+        }
+
+        return _searched.Value.Behind;
+    }
+
+    private bool TrySkipByHeaders(Offset damaged)
     {
         Place place = PassMarkers(_known);
         while (place.Next < end && TryReadHeader(place.Position, out RecordBatch header))
@@ -82,7 +131,7 @@ internal sealed class IntactBatches(FileWindow file, Offset baseOffset, LogEpoch
         return false;
     }
 
-    private bool TrySkipByIndex(Offset damaged, Offset end)
+    private bool TrySkipByIndex(Offset damaged)
     {
         for (OffsetEntry? entry = _index.Value?.FirstAfterOffset(damaged - baseOffset);
              entry is { } next;
@@ -97,14 +146,17 @@ internal sealed class IntactBatches(FileWindow file, Offset baseOffset, LogEpoch
         return false;
     }
 
-    /// <summary>Looks behind a damaged header for a batch from which the headers lead to an offset that is known.</summary>
-    private bool TrySkipBySearch(long damagedAt, Offset damaged, Offset known)
+    /// <summary>
+    /// Looks behind a damaged header for a batch from which the headers lead to a known offset at its known byte. Those of a misplaced
+    /// block lead to another byte.
+    /// </summary>
+    private bool TrySkipBySearch(long damagedAt, Offset damaged, Offset known, long knownPosition)
     {
-        long endMax = _known.Next == known ? _known.Position : damagedAt + BatchScanner.BatchBytesMax;
+        long endMax = Math.Min(knownPosition, damagedAt + BatchScanner.BatchBytesMax);
         for (long at = damagedAt + 1; at < endMax && file.Error is null && !file.At(at, 1).IsEmpty; at++)
         {
             if (TryReadHeader(at, out RecordBatch header) && header.BaseOffset > damaged && header.BaseOffset < known
-                && PlaceOf(at, header.BaseOffset) is var place && LeadsTo(place, known) && TryResumeAt(place))
+                && PlaceOf(at, header.BaseOffset) is var place && LeadsTo(place, known, knownPosition) && TryResumeAt(place))
             {
                 return true;
             }
@@ -113,14 +165,17 @@ internal sealed class IntactBatches(FileWindow file, Offset baseOffset, LogEpoch
         return false;
     }
 
-    private bool LeadsTo(Place place, Offset known)
+    /// <summary>The markers at the end of a segment may have moved to the next one.</summary>
+    private bool LeadsTo(Place place, Offset known, long knownPosition)
     {
+        Place afterBatch = place;
         while (place.Next < known && TryReadHeader(place.Position, out RecordBatch header) && header.BaseOffset == place.Next)
         {
-            place = PassMarkers(place.After(header));
+            afterBatch = place.After(header);
+            place = PassMarkers(afterBatch);
         }
 
-        return place.Next == known;
+        return place.Next == known && (place.Position == knownPosition || afterBatch.Position == knownPosition);
     }
 
     private Place PlaceOf(long position, Offset batch) => new(position, batch, _markers.Count(marker => marker.Start <= batch));

@@ -17,10 +17,12 @@ public abstract class SegmentCheck
     private Offset _batchStartMin;
 
     /// <summary>The first batch may begin before <paramref name="from"/>, as one does that holds the log start.</summary>
-    private protected SegmentCheck(FileWindow file, Offset baseOffset, LogEpochs epochs, Func<IndexEntries?> index, Offset from, Offset end)
+    private protected SegmentCheck(
+        FileWindow file, Offset baseOffset, LogEpochs epochs, Func<IndexEntries?> index, Offset from, Offset end, long? endPosition)
     {
         _file = file;
-        _own = new IntactBatches(file, baseOffset, epochs, index);
+        _own = new IntactBatches(file, baseOffset, epochs, index, end, endPosition);
+        EndPosition = endPosition;
         Epochs = epochs;
         Base = baseOffset;
         Next = Offset.Min(from, end);
@@ -48,7 +50,16 @@ public abstract class SegmentCheck
     /// <summary>True if the next batch must be a copy, even if the segment's file has an intact one.</summary>
     public virtual bool PrefersCopy => false;
 
+    /// <summary>The number of batches that came from elsewhere.</summary>
+    public int CopiedBatches { get; private set; }
+
     private protected LogEpochs Epochs { get; }
+
+    /// <summary>The byte at which the segment ends, if that is known.</summary>
+    private protected long? EndPosition { get; }
+
+    /// <summary>True if the log ends there too, so that epoch markers may follow the last record.</summary>
+    private protected bool EndsLog { get; init; }
 
     /// <summary>Damage before this offset needs no copy, because those records are deleted.</summary>
     private protected Offset LogStart { get; init; }
@@ -89,6 +100,11 @@ public abstract class SegmentCheck
                 }
             }
 
+            if (IsComplete && EndsLog)
+            {
+                _own.CheckLastMarkers();
+            }
+
             return bytes;
         }
     }
@@ -106,11 +122,38 @@ public abstract class SegmentCheck
         return true;
     }
 
+    /// <summary>Gives up the wanted batch, and goes on at the next intact one. Returns the offsets in between.</summary>
+    /// <param name="nextCopy">An offset after the wanted one at which a copy may begin, or null. It goes no further than that.</param>
+    /// <exception cref="DiskBusyException">The process is at a limit.</exception>
+    public OffsetGap Skip(Offset? nextCopy)
+    {
+        Offset from = Wanted!.Value.Offset;
+        using (_file)
+        {
+            Next = Offset.Min(_own.SkipDamage(from), nextCopy > from ? nextCopy.Value : End);
+        }
+
+        _batchStartMin = Next;
+        Wanted = null;
+        OnSkipped(from);
+        return new OffsetGap(from.Value, Next.Value);
+    }
+
     /// <summary>True for a batch that only stands for offsets without records, so that it may be shortened at either end (C3).</summary>
     private protected static bool IsEmptyRange(RecordBatch batch) => batch.IsEmpty && !batch.ProducerId.IsSome;
 
+    private protected static FileWindow WindowOf(RecoveringLog log, Offset baseOffset) => new(log.Env, log.PathOf(baseOffset));
+
+    private protected static IndexEntries? IndexOf(RecoveringLog log, Offset baseOffset) =>
+        new SegmentIndex(log.Directory, baseOffset).TryLoadOffsets(log.Env.Disk);
+
     /// <summary>Called for each batch, with <see cref="Next"/> after it. Only an empty range may extend past that.</summary>
     private protected virtual void OnBatch(RecordBatch batch, bool isCopy)
+    {
+    }
+
+    /// <summary>Called for offsets that are given up, with <see cref="Next"/> after them.</summary>
+    private protected virtual void OnSkipped(Offset from)
     {
     }
 
@@ -119,18 +162,6 @@ public abstract class SegmentCheck
 
     /// <summary>Looks at the wanted batch again, because <see cref="PrefersCopy"/> has changed.</summary>
     private protected void ForgetWanted() => Wanted = null;
-
-    /// <summary>Gives up the wanted batch, and goes on at the next intact one.</summary>
-    private protected void SkipWanted()
-    {
-        using (_file)
-        {
-            Next = _own.SkipDamage(Next, End);
-        }
-
-        _batchStartMin = Next;
-        Wanted = null;
-    }
 
     /// <summary>Without a copy, it sets <see cref="Wanted"/> and returns 0.</summary>
     private int PassCopy()
@@ -161,6 +192,7 @@ public abstract class SegmentCheck
     {
         Next = Offset.Min(batch.NextOffset, BatchEndMax);
         _batchStartMin = Next;
+        CopiedBatches += isCopy ? 1 : 0;
         OnBatch(batch, isCopy);
         return batch.TotalBytes;
     }

@@ -30,7 +30,9 @@ public sealed class SegmentRepair : SegmentCheck
     private bool _losesRecords;
 
     private SegmentRepair(RecoveringLog log, RecoveryCheckpoint checkpoint, Offset baseOffset, Offset start, Offset end, bool truncates)
-        : base(WindowOf(log, baseOffset), baseOffset, checkpoint.Epochs, () => IndexOf(log, baseOffset), Offset.Max(baseOffset, start), end)
+        : base(
+            WindowOf(log, baseOffset), baseOffset, checkpoint.Epochs, () => IndexOf(log, baseOffset), Offset.Max(baseOffset, start), end,
+            checkpoint.BytesOf(baseOffset))
     {
         _log = log;
         _checkpoint = checkpoint;
@@ -42,17 +44,14 @@ public sealed class SegmentRepair : SegmentCheck
     /// <summary>True if the log will end at <see cref="SegmentCheck.End"/>, before a batch that was never committed (R66).</summary>
     public bool Truncates { get; }
 
-    /// <summary>The number of batches that came from other replicas.</summary>
-    public int CopiedBatches { get; private set; }
-
     /// <summary>True if a copy may be a batch that this replica's compaction had removed, such as an aborted one.</summary>
     public bool UndoesCompaction => CopiedBatches > 0 && MayBeCompacted;
 
     public override bool PrefersCopy =>
         Next >= _preferred.From && Next < _preferred.Until && _writtenBytes + _pending.WrittenCount < _preferred.BytesMax;
 
-    /// <summary>Selects intact batches that are emptied too, or null.</summary>
-    internal Func<RecordBatch, bool>? Drops { get; set; }
+    /// <summary>What an operator has given up, or null. Any other offsets that are skipped stay damaged in the new file.</summary>
+    internal LostBatches? Lost { get; set; }
 
     private bool MayBeCompacted => _log.Config.IsCompacted || CleanedUpto > Offset.Zero;
 
@@ -78,7 +77,7 @@ public sealed class SegmentRepair : SegmentCheck
     /// </summary>
     public void PreferCopies(Offset from, Offset until)
     {
-        _preferred = (from, until, BytesMax - StoredBytes(_checkpoint, Base));
+        _preferred = (from, until, BytesMax - (EndPosition ?? 0));
         ForgetWanted();
     }
 
@@ -139,7 +138,7 @@ public sealed class SegmentRepair : SegmentCheck
         }
 
         Offset end = EndOf(log, checkpoint, baseOffset);
-        long bytes = start < end ? StoredBytes(checkpoint, baseOffset) : 0; // deleted records become empty batches
+        long bytes = start < end ? checkpoint.BytesOf(baseOffset) ?? 0 : 0; // deleted records become empty batches
         string temporary = SegmentName.PathOf(log.Directory, baseOffset, SegmentName.Repaired);
         log.Env.Disk.DeleteFile(temporary);
         if (!log.Env.Space.FitsInHeadroom(bytes))
@@ -152,18 +151,32 @@ public sealed class SegmentRepair : SegmentCheck
         return new SegmentRepair(log, checkpoint, baseOffset, start, truncateAt ?? end, truncates: truncateAt is not null);
     }
 
-    /// <summary>Empties the offsets from the wanted one up to the next intact batch, and returns them.</summary>
-    internal OffsetGap EmptyWanted()
+    private protected override void OnSkipped(Offset from)
     {
-        Offset from = Next;
-        SkipWanted();
         _losesRecords = true;
-        return new OffsetGap(from.Value, Next.Value);
+        AddEmptyUpTo(from);
+        if (Lost?.Includes(from, Next) != true)
+        {
+            AddEmptyUpTo(Next, staysDamaged: true);
+            return;
+        }
+
+        foreach (LostMarker marker in Lost.Markers.Where(marker => marker.Offset >= from && marker.Offset < Next).OrderBy(m => m.Offset))
+        {
+            AddEmptyUpTo(marker.Offset);
+            AddMarkers();
+            marker.WriteTo(_pending.GetSpan(TransactionMarker.Bytes)[..TransactionMarker.Bytes], Epochs.At(_next));
+            _pending.Advance(TransactionMarker.Bytes);
+            _next += 1;
+            _lastEntryBytes = TransactionMarker.Bytes;
+        }
+
+        AddEmptyUpTo(Next);
     }
 
     private protected override void OnBatch(RecordBatch batch, bool isCopy)
     {
-        bool isDropped = Drops?.Invoke(batch) == true;
+        bool isDropped = Lost?.Includes(batch) == true;
         _losesRecords |= isDropped;
         if (isDropped || IsEmptyRange(batch))
         {
@@ -179,22 +192,15 @@ public sealed class SegmentRepair : SegmentCheck
         }
 
         _lastEntryBytes = batch.TotalBytes;
-        if (isCopy)
+        if (isCopy && batch.IsCompacted)
         {
-            CopiedBatches++;
-            if (batch.IsCompacted)
-            {
-                _compactedCopiesEnd = Next;
-            }
+            _compactedCopiesEnd = Next;
         }
     }
 
     /// <summary>Only compaction turns records into an empty batch.</summary>
     private protected override bool KeepsOwn(RecordBatch own, RecordBatch copy) =>
         own.Bytes.SequenceEqual(copy.Bytes) || (copy.IsEmpty && !own.IsEmpty && !MayBeCompacted);
-
-    private static long StoredBytes(RecoveryCheckpoint checkpoint, Offset baseOffset) =>
-        baseOffset == checkpoint.FileBase ? checkpoint.FileBytes : checkpoint.InfoOf(baseOffset)?.Bytes ?? 0;
 
     private static bool HeadersLeadTo(IDiskFile file, long end)
     {
@@ -207,11 +213,6 @@ public sealed class SegmentRepair : SegmentCheck
 
         return at == end;
     }
-
-    private static FileWindow WindowOf(RecoveringLog log, Offset baseOffset) => new(log.Env, log.PathOf(baseOffset));
-
-    private static IndexEntries? IndexOf(RecoveringLog log, Offset baseOffset) =>
-        new SegmentIndex(log.Directory, baseOffset).TryLoadOffsets(log.Env.Disk);
 
     /// <summary>The offset at which the next file begins, or a missing one did, or else the checkpoint.</summary>
     private static Offset EndOf(RecoveringLog log, RecoveryCheckpoint checkpoint, Offset baseOffset)
@@ -230,7 +231,8 @@ public sealed class SegmentRepair : SegmentCheck
 
         // A state store that is older than the files may still name a segment that compaction has merged into this one.
         using FileWindow file = WindowOf(log, baseOffset);
-        return new IntactBatches(file, baseOffset, checkpoint.Epochs, () => IndexOf(log, baseOffset)).TryFind(stored) ? end : stored;
+        var intact = new IntactBatches(file, baseOffset, checkpoint.Epochs, () => IndexOf(log, baseOffset), end, endPosition: null);
+        return intact.TryFind(stored) ? end : stored;
     }
 
     private void AddMarkers()
@@ -244,13 +246,16 @@ public sealed class SegmentRepair : SegmentCheck
         }
     }
 
-    private void AddEmptyUpTo(Offset end)
+    /// <summary>Offsets that stay damaged get a wrong checksum, so that a replica that returns can still repair them.</summary>
+    private void AddEmptyUpTo(Offset end, bool staysDamaged = false)
     {
         while (_next < end)
         {
             AddMarkers();
             Offset next = Offset.Min(Offset.Min(end, _next + EmptyBatch.SpanMax), Epochs.NextStartAfter(_next));
-            EmptyBatch.Write(_pending.GetSpan(EmptyBatch.Bytes), Epochs.At(_next), _next, next);
+            Span<byte> empty = _pending.GetSpan(EmptyBatch.Bytes);
+            EmptyBatch.Write(empty, Epochs.At(_next), _next, next);
+            empty[BatchHeader.CrcAt] ^= staysDamaged ? byte.MaxValue : byte.MinValue;
             _pending.Advance(EmptyBatch.Bytes);
             _next = next;
             _lastEntryBytes = Math.Max(_lastEntryBytes, TornWrite.SectorBytes); // what it replaces is unknown

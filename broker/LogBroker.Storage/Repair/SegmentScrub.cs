@@ -11,8 +11,8 @@ public sealed class SegmentScrub : SegmentCheck
     private readonly PublishedLog _log;
     private readonly Segment _segment;
 
-    private SegmentScrub(PublishedLog log, Segment segment, LogEpochs epochs, Offset from, Offset end)
-        : base(WindowOf(segment), segment.Base, epochs, () => segment.Index.TryEntries(log.Env.Disk, segment.Bytes), from, end)
+    private SegmentScrub(PublishedLog log, Segment segment, LogEpochs epochs, Offset from, Offset end, long? endPosition)
+        : base(WindowOf(segment), segment.Base, epochs, () => segment.Index.TryEntries(log.Env.Disk, segment.Bytes), from, end, endPosition)
     {
         _log = log;
         _segment = segment;
@@ -20,7 +20,10 @@ public sealed class SegmentScrub : SegmentCheck
     }
 
     /// <summary>False once the segment is no longer part of the log. What was read then proves nothing.</summary>
-    public bool IsCurrent => !_segment.IsRemoved;
+    public bool IsCurrent => !_segment.IsRemoved && !(EndsLog && _segment.Bytes < EndPosition); // a roll moves those markers
+
+    /// <summary>True if it verifies only the epoch markers after the log's last record.</summary>
+    public bool IsOfLastMarkers => EndsLog;
 
     /// <summary>The first damage so far, or null.</summary>
     public LogDamage? Damage => IsCurrent ? FirstDamage : null;
@@ -59,8 +62,20 @@ public sealed class SegmentScrub : SegmentCheck
             Segment segment = map.Segments[at];
             from = Offset.Max(from, segment.Base);
             Offset end = Offset.Min(segment.NextOffset, bounds.Flushed);
-            return from < Offset.Min(end, until) ? new SegmentScrub(log, segment, epochs, from, end) : null;
+            return from < Offset.Min(end, until) ? new SegmentScrub(log, segment, epochs, from, end, segment.Bytes) : null;
         }
+    }
+
+    /// <summary>As <see cref="PartitionLog.ScrubLastMarkers"/>.</summary>
+    internal static SegmentScrub? BeginAtEnd(PublishedLog log)
+    {
+        LogEpochs epochs = log.Epochs;
+        LogBounds bounds = log.Bounds;
+        bool isSettled = !log.IsClosed && !bounds.IsDirty && epochs == log.Epochs && epochs.Last == bounds.Appended.Epoch;
+        return isSettled && log.Map.Tail is { } tail && tail.Base == bounds.TailBase && tail.Bytes == bounds.TailBytes
+            && (tail.Base == bounds.End || epochs.Markers[^1].Start == bounds.End)
+                ? new SegmentScrub(log, tail, epochs, bounds.End, bounds.End, bounds.TailBytes) { EndsLog = true }
+                : null;
     }
 
     private static FileWindow WindowOf(Segment segment) => new(segment.Env, segment.Path, segment.Bytes, bypassesCache: true);

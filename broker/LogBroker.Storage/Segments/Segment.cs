@@ -84,8 +84,7 @@ internal sealed class Segment
     public SegmentTimes Times { get; set; } = SegmentTimes.None;
 
     /// <summary>True when all records were appended more than retentionMs ago; never with -1. Owner only.</summary>
-    public bool HasExpired(long retentionMs, long nowMs) =>
-        retentionMs >= 0 && Times.LastMs >= 0 && Times.LastMs <= nowMs && nowMs - Times.LastMs > retentionMs;
+    public bool HasExpired(long retentionMs, long nowMs) => Times.HasExpired(retentionMs, nowMs);
 
     /// <summary>True when the last entry is a record, not an epoch marker. Owner only.</summary>
     public bool EndsWithRecord { get; set; }

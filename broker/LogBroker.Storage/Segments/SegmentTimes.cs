@@ -25,6 +25,8 @@ internal readonly record struct SegmentTimes(long FirstMs, long LastMs, long Fin
         _ => new(firstMs, -1, ~lastMs, IsFinal: false),
     };
 
+    public bool HasExpired(long retentionMs, long nowMs) => retentionMs >= 0 && LastMs >= 0 && nowMs - LastMs > retentionMs;
+
     /// <summary>The times once it is known that all records were appended by <paramref name="now"/>.</summary>
     public SegmentTimes AppendedBy(AppendTime now)
     {

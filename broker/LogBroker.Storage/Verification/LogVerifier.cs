@@ -85,6 +85,7 @@ public static class LogVerifier
         string path = SegmentName.PathOf(partition, baseOffset, SegmentName.Log);
         var walk = new SegmentWalk(path, baseOffset, previousEnd);
         long fileBytes = 0;
+        bool isUnreadable = false;
         try
         {
             using IDiskFile file = disk.Open(path, DiskAccess.ReadOnly);
@@ -95,6 +96,7 @@ public static class LogVerifier
         catch (DiskException e)
         {
             walk.Findings.Add(new VerifyFinding(VerifySeverity.Damage, path, walk.Bytes, "cannot be read: " + e.Message));
+            isUnreadable = true;
         }
 
         return new SegmentReport(
@@ -112,6 +114,7 @@ public static class LogVerifier
             walk.Findings)
         {
             LastVoters = walk.LastVoters,
+            IsUnreadable = isUnreadable,
         };
     }
 }

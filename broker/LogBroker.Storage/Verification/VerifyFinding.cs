@@ -51,6 +51,9 @@ public sealed record SegmentReport(
 {
     /// <summary>The voter sets of the last epoch marker, if it has any.</summary>
     public VoterLists? LastVoters { get; init; }
+
+    /// <summary>True if a read of the segment or of its indexes has failed.</summary>
+    public bool IsUnreadable { get; init; }
 }
 
 /// <summary>One batch or epoch marker of a segment file, with memory of its own.</summary>

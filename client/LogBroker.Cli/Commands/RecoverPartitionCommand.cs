@@ -33,22 +33,24 @@ internal sealed class RecoverPartitionCommand
             ],
             Details = "Acknowledged records that the best replica lacks are lost, and new records get their offsets. No file with other\n"
                 + "records is deleted. The other replicas then copy the log. Without a controller, use: logbroker storage recover\n"
-                + "A single node loses only its damaged batches. It reads the whole partition, so a large one needs a longer --timeout.",
+                + "A damaged batch without any copy is emptied, on a single node too. A large partition needs a longer --timeout.",
             Run = it.RunAsync,
         };
     }
 
     private static OutputRecord ToRecord(string topic, int partition, PartitionRecovery plan, bool applies)
     {
+        string emptied = HumanSize.Counted(plan.Emptied.Sum(offsets => offsets.Until - offsets.From), "damaged offset");
+        string loses = plan.Emptied.Count > 0 ? $"loses {emptied}, and" : "loses";
         (string outlook, string description) = plan switch
         {
             { SourceNodeId: 0 } => ("online", "has its majority; needs no recovery"),
             { IsComplete: true } => ("complete", "nothing is lost"),
-            { Emptied: [_, ..] } => ("batches-lost", $"loses {HumanSize.Counted(plan.Emptied.Sum(o => o.Until - o.From), "offset")}"),
+            { Emptied: [_, ..], KeepsEnd: true } => ("batches-lost", $"loses {emptied}"),
             _ when plan.EndOffset == plan.StartOffset => ("empty", "ALL its records are lost"),
             _ when plan.CommittedEndOffset > plan.EndOffset =>
-                ("tail-lost", $"loses the offsets {plan.EndOffset} to {plan.CommittedEndOffset - 1}, and any later ones"),
-            _ => ("tail-at-risk", $"loses any records from offset {plan.EndOffset} on"),
+                ("tail-lost", $"{loses} the offsets {plan.EndOffset} to {plan.CommittedEndOffset - 1}, and any later ones"),
+            _ => ("tail-at-risk", $"{loses} any records from offset {plan.EndOffset} on"),
         };
         return new OutputRecord
         {
@@ -76,12 +78,6 @@ internal sealed class RecoverPartitionCommand
 
     private static void Explain(CommandContext context, string name, PartitionRecovery plan)
     {
-        if (plan.Emptied.Count > 0)
-        {
-            ExplainEmptied(context, name, plan);
-            return;
-        }
-
         foreach (PartitionRecoveryReplica replica in plan.Replicas)
         {
             string has = replica.EndOffset > replica.StartOffset
@@ -91,14 +87,19 @@ internal sealed class RecoverPartitionCommand
             {
                 { CanVote: true } => "intact",
                 { Damage: "" } => "without full voting rights",
-                _ => $"then damage: {OutputText.EscapeControlChars(replica.Damage)}",
+                _ => $"with damage: {OutputText.EscapeControlChars(replica.Damage)}",
             };
             context.Info($"{name} on node {replica.NodeId}: {has}, {state}");
         }
 
+        if (plan.Emptied.Count > 0)
+        {
+            ExplainEmptied(context, name, plan);
+        }
+
         if (!plan.IsComplete && plan.Replicas.Any(replica => replica.NodeId == plan.SourceNodeId && replica.Damage.Length > 0))
         {
-            context.Info("records after the damage are kept in .cut files; to serve those instead, see docs/operations/damaged-data.md");
+            context.Info("all other records keep their offsets; the bytes that the partition loses are kept in .cut files");
         }
 
         if (plan.Replicas.Any(replica => replica.StartOffset < Math.Min(plan.StartOffset, replica.EndOffset)))
@@ -113,7 +114,7 @@ internal sealed class RecoverPartitionCommand
                 + "and fences that producer. The transaction may have been committed");
         }
 
-        if (plan is { MayBeArchived: true, IsComplete: false })
+        if (plan is { MayBeArchived: true, IsComplete: false, KeepsEnd: false })
         {
             context.Info($"warning: the archive may have more of {name}. Only logbroker storage recover continues from there");
         }
@@ -121,7 +122,6 @@ internal sealed class RecoverPartitionCommand
 
     private static void ExplainEmptied(CommandContext context, string name, PartitionRecovery plan)
     {
-        context.Info($"{name} is damaged: {OutputText.EscapeControlChars(plan.Replicas[0].Damage)}");
         foreach (OffsetGap offsets in plan.Emptied)
         {
             string lost = offsets.Until - offsets.From == 1 ? $"offset {offsets.From}" : $"offsets {offsets.From} to {offsets.Until - 1}";
@@ -139,9 +139,6 @@ internal sealed class RecoverPartitionCommand
         {
             context.Info($"warning: {name} is compacted, so the key of a lost record can get an older value back");
         }
-
-        context.Info("all other records keep their offsets, and the old segments stay as .cut files"
-            + (plan.MayBeArchived ? "; the archive may still have the lost records, and this command does not read it" : ""));
     }
 
     private static void ExplainStart(CommandContext context, string name, PartitionRecovery plan)

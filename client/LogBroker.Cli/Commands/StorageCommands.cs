@@ -14,6 +14,7 @@ internal static class StorageCommands
         StorageDumpCommand.Create(),
         Verify(),
         StorageRecoverCommand.Create(),
+        StorageCutCommand.Create(),
     };
 
     private static CliCommand Segments()

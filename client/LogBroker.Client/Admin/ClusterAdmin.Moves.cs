@@ -139,6 +139,7 @@ public sealed partial class ClusterAdmin
         {
             AbortedTransactions = [.. plan.AbortedTransactions.Select(Describe)],
             Emptied = [.. plan.Emptied.Select(offsets => new OffsetGap(offsets.FromOffset, offsets.UntilOffset))],
+            KeepsEnd = plan.KeepsEnd,
             EmptiedTransactions = [.. plan.EmptiedTransactions.Select(Describe)],
             IsCompacted = plan.Compacted,
         };

@@ -8,7 +8,7 @@ namespace LogBroker.Client;
 /// <param name="EndOffset">The offset after its last intact record, or the start if that is greater.</param>
 /// <param name="CommittedEndOffset">The greatest high watermark that a replica knows. Later records may have been committed too.</param>
 /// <param name="IsComplete">True if that log certainly has every committed record.</param>
-/// <param name="MayBeArchived">True if the archive's store may have records of the partition. The recovery does not read it.</param>
+/// <param name="MayBeArchived">True if the archive's store may have later records. The recovery takes from it only damaged batches.</param>
 /// <param name="Replicas">The replicas on reachable nodes.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionRecovery(
@@ -26,7 +26,7 @@ public sealed record PartitionRecovery(
     /// </summary>
     public IReadOnlyList<PartitionRecoveryTransaction> AbortedTransactions { get; init; } = [];
 
-    /// <summary>On a single node: the damaged offsets, which lose their records. All other records keep their offsets.</summary>
+    /// <summary>The damaged offsets without an intact copy, which lose their records. All other records keep their offsets.</summary>
     public IReadOnlyList<OffsetGap> Emptied { get; init; } = [];
 
     /// <summary>The transactions that are open at such offsets, and lose their records before them too.</summary>
@@ -34,6 +34,9 @@ public sealed record PartitionRecovery(
 
     /// <summary>True if an older value of an emptied record's key can come back.</summary>
     public bool IsCompacted { get; init; }
+
+    /// <summary>True if no committed record can follow <see cref="EndOffset"/>.</summary>
+    public bool KeepsEnd { get; init; }
 }
 
 /// <summary>A transaction that the recovery of a partition aborts.</summary>

@@ -25,7 +25,8 @@ public sealed class LayeringTests
         ["LogBroker.Queues"] = ["LogBroker.Coordinators"],
         ["LogBroker.Archive"] = ["LogBroker.Metadata"],
         ["LogBroker.Registry"] = ["LogBroker.Metadata", "LogBroker.Schemas"],
-        ["LogBroker.Cluster"] = ["LogBroker.Archive", "LogBroker.Queues", "LogBroker.Views"],
+        ["LogBroker.Hosting"] = ["LogBroker.Archive"],
+        ["LogBroker.Cluster"] = ["LogBroker.Hosting", "LogBroker.Queues", "LogBroker.Views"],
         ["LogBroker.Server"] =
         [
             "LogBroker.Cluster", "LogBroker.Registry", "LogBroker.Raft", "LogBroker.Storage", "LogBroker.Protocol", "LogBroker.Schemas",
@@ -72,6 +73,7 @@ public sealed class LayeringTests
         ["LogBroker.Views"] = ["Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Queues"] = ["Microsoft.Extensions.Logging.Abstractions", "System.IO.Hashing"],
         ["LogBroker.Archive"] = ["Microsoft.Extensions.Logging.Abstractions"],
+        ["LogBroker.Hosting"] = ["Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Cluster"] = ["Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Client"] = ["Google.Protobuf", "Microsoft.Extensions.Logging.Abstractions", "System.IO.Hashing"],
         ["LogBroker.Client.ConfluentSerdes"] = ["Confluent.Kafka", "Confluent.SchemaRegistry"],

@@ -36,7 +36,8 @@ namespace LogBroker.Raft.Injected.Tests;
 /// Of quiet partitions: 701 a leader does not remind a quiet follower that has lost a message.
 /// Of lost files: 901 a log's first file counts as its start; 902 a damaged log is deleted before a leader is confirmed; 903 a recovered
 /// partition leaves its open transactions to their coordinators; 904 it ignores the starts that other replicas have stored.
-/// Of damage: 905 a replica deletes everything after the damage once a leader is confirmed; 906 one that truncates damage is not in doubt.
+/// Of damage: 905 a replica deletes everything after the damage once a leader is confirmed; 906 one that truncates damage is not in doubt;
+/// 907 a repair keeps the valid batches of its own segment, although another replica has no damage there.
 /// </summary>
 public static class InjectedBugs
 {

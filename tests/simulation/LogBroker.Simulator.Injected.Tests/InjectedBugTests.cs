@@ -104,6 +104,7 @@ public sealed class InjectedBugTests
     [InlineData(801, 2, "SnapshotIsReplay")]
     [InlineData(901, 4, "LastCopyIsKept")]
     [InlineData(902, 25, "LastCopyIsKept")]
+    [InlineData(907, 4, "NoWrongByte")]
     [Guarantee("An accident on one node deletes nothing")]
     public void ASeedOfTheDefaultMixFindsTheBug(int script, int first, string invariant)
     {
@@ -128,7 +129,7 @@ public sealed class InjectedBugTests
         504 => swarm is { Transactions: not null, HasOfflinePartition: true },
         701 => swarm is { Nodes: > 1, Network.Loss: > 0, SweepTicks: < SimCluster.SweepTicksUsual },
         801 => swarm is { SnapshotPartBytes: not null, Nodes: > 1 },
-        901 or 902 => swarm.HasDamagedPartition,
+        901 or 902 or 907 => swarm.HasDamagedPartition,
         _ => swarm is { Queues: not null, FillsDisksWithBacklog: true },
     };
 

@@ -24,16 +24,6 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
     /// <summary>True if the victim may lose its disk or its vote.</summary>
     private bool IsVictimAtRisk => swarm.DamagesAtRest || swarm.Membership?.Deaths > 0;
 
-    /// <summary>The journal's replay fails the start at an unreadable segment (J6). The error tells the operator to move it away.</summary>
-    public static void RemoveSegmentThatRefusedStart(SimNode node)
-    {
-        if (node.Refusal is { } refusal && node.Disk.AllFiles.FirstOrDefault(
-            file => node.Disk.PeekFile(file)!.IsUnreadable && refusal.Message.Contains(file, StringComparison.Ordinal)) is { } segment)
-        {
-            node.Disk.DeleteFile(segment);
-        }
-    }
-
     public void OnBeat(double beatSeconds)
     {
         if (_random.Chance(swarm.DamagesPerSecond * beatSeconds))
@@ -69,15 +59,6 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
 
             cluster.RunUntil(cluster.Scheduler.NowTicks + SimScheduler.Ms(1_000));
         }
-
-        // What is left is in epoch markers after the last record. Scrubbing does not read them, but a later recovery would stop there.
-        foreach (SimNode node in cluster.InService)
-        {
-            foreach (string file in node.Disk.AllFiles.Where(file => Path.GetExtension(file) == ".log"))
-            {
-                node.Disk.PeekFile(file)!.UndoFlips();
-            }
-        }
     }
 
     public void RequireIntactCopies()
@@ -98,9 +79,9 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
             .Any(sector => sector.All(i => bytes[i] == 0));
     }
 
-    /// <summary>Describes damage that lies before some record of its log; null if there is none.</summary>
+    /// <summary>Null if there is none.</summary>
     private string? FindDamage() => cluster.InService.SelectMany(ReplicasOn)
-        .SelectMany(replica => replica.LostInSegments().Where(lost => lost.First < replica.DurableEnd)
+        .SelectMany(replica => replica.LostInSegments()
             .Select(lost => $"{replica.Partition.Name} is damaged on node {replica.Node} at offset {lost.First}"))
         .FirstOrDefault();
 

@@ -105,7 +105,6 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
     {
         if (node.State == SimNodeState.Down && node.IsInService && node != _asleep && node != _keptDown)
         {
-            DiskDamage.RemoveSegmentThatRefusedStart(node);
             node.Start();
         }
     }

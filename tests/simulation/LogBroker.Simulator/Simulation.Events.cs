@@ -36,6 +36,11 @@ internal sealed partial class Simulation
             _events.Add(Factor.DamagedPartition);
         }
 
+        if (_swarm.HasDamagedPartition)
+        {
+            RunHealthy(() => _clients.RunToEnd(new WrongWrites(_clients).Run()));
+        }
+
         if (_swarm.FillsDisksWithBacklog)
         {
             RunHealthy(() => _clients.RunToEnd(new FullDisks(_clients, _queue, _archive).Run()));

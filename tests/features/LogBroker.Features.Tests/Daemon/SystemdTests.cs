@@ -2,7 +2,7 @@ using System.Collections;
 using System.Net.Sockets;
 using System.Text;
 using Grpc.HealthCheck;
-using LogBroker.Metadata;
+using LogBroker.Hosting;
 using LogBroker.Server;
 using LogBroker.Server.Configuration;
 using LogBroker.Server.Process;

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using LogBroker.Client;
-using LogBroker.Cluster;
+using LogBroker.Hosting;
 using LogBroker.Protocol;
 using LogBroker.Server.Services;
 

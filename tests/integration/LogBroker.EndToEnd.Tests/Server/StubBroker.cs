@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using LogBroker.Cluster;
 using LogBroker.Coordinators;
+using LogBroker.Hosting;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Queues;

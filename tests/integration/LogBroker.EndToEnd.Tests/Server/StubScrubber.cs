@@ -1,4 +1,4 @@
-using LogBroker.Cluster;
+using LogBroker.Hosting;
 using LogBroker.Protocol;
 
 namespace LogBroker.EndToEnd.Tests;

@@ -1,5 +1,4 @@
 using System.Text;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.TestKit;
 

@@ -70,6 +70,17 @@ public sealed class CleanReplicaTests
     }
 
     [Fact]
+    public void R38_DamageWithACopyHoldsTheChangeUpAlsoBehindABatchWithout()
+    {
+        using var script = Start(3, [1, 2, 3]);
+        Array.ForEach([1, 2, 3], node => script.Damage(node, record: 5));
+        script.Damage(1, record: 7);
+        Reassign(script, 1);
+        script.Script.Run(30_000);
+        Assert.Equal(3, script.Replica(1, T)!.Voters.Count);
+    }
+
+    [Fact]
     public void R66_ATrimEndsTheQuarantineOfAReplicaWithoutSpaceForARepair()
     {
         using var script = Start(3, [1, 2, 3]);

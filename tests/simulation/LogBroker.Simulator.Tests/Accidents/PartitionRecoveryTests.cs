@@ -1,4 +1,3 @@
-using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Storage;
 using LogBroker.TestKit;
@@ -31,7 +30,10 @@ public sealed class PartitionRecoveryTests
         using var script = Start(3, [3]);
         script.Commit("group", T, 12);
         Epoch before = script.Replica(3, T)!.View.Epoch;
+        script.Write(4);
+        script.Script.Run(2_000);
         script.LoseSegment([3], 1);
+        script.LoseSegment([3], ^1);
         string[] files = SimFiles.Of(script.Node(3), T.Topic);
         PartitionRecoveryPlan plan = script.Recover(T, validateOnly: true);
         Assert.Equal((4, false), (plan.End.Value, plan.IsComplete));
@@ -148,8 +150,8 @@ public sealed class PartitionRecoveryTests
             node.KillInOperation(operation, LossMode.LoseUnsynced);
             script.Recover(T);
             script.UntilInSync(2, 3);
-            script.AssertServes(0, 9);
-            Assert.Single(SimFiles.ValuesOn([script.Node(3)], T.Topic, ["record-11 "u8.ToArray()]));
+            Assert.Equal([.. QueueScript.Range(0, 9), 10, 11], script.ReadAll(T).Select(record => record.Offset.Value));
+            Assert.Contains(SimFiles.Of(script.Node(3), T.Topic), file => file.Contains("~orphaned-", StringComparison.Ordinal));
             hasCrashed = node.Lives > lives;
         }
     }

@@ -1,4 +1,3 @@
-using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Storage;
 using LogBroker.TestKit;
@@ -109,7 +108,7 @@ public sealed class RecoveredAbortTests
             script.Trim(6);
             withdrawn.OnTrimmed(T, new Offset(6));
             script.Script.Run(2_000);
-            script.LoseSegment([1, 2], 1);
+            script.LoseSegment([1, 2], ^1);
             SimNode node = script.Node(3);
             node.Start();
             Assert.Null(script.Await(aborted.BeginNext()));
@@ -186,9 +185,10 @@ public sealed class RecoveredAbortTests
         Assert.Equal(restored.Next, script.Replica(1, T)!.View.Epoch);
     }
 
-    /// <summary>The steps of docs/operations/damaged-data.md.</summary>
-    [Fact]
-    public void ASingleNodeThatIsRepairedAbortsOpenTransactions()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void ASingleNodeThatHasLostALogsEndAbortsOpenTransactions(bool losesStateStore)
     {
         using AccidentScript script = Start(1, [1]);
         ForgottenAbort aborted = WriteAndAbort(script);
@@ -197,7 +197,14 @@ public sealed class RecoveredAbortTests
         script.Restart([1], node =>
         {
             node.LoseFile(last);
-            node.Wipe(disk: false, store: true);
+            if (losesStateStore)
+            {
+                node.Wipe(disk: false, store: true);
+            }
+            else
+            {
+                RequestedCutTests.RequestCut(node, T.Topic);
+            }
         });
         Assert.Equal(ErrorCode.ProducerFenced, script.Await(aborted.CommitNext())?.Code);
         AssertIsHidden(script);

@@ -1,4 +1,3 @@
-using LogBroker.Cluster;
 using LogBroker.Storage;
 using LogBroker.TestKit;
 using static LogBroker.Simulator.Tests.AccidentScript;
@@ -35,6 +34,19 @@ public sealed class ScrubCycleTests
         }
 
         Assert.InRange(fifths, 4, 6);
+    }
+
+    [Fact]
+    public void AnEpochMarkerAfterTheLastRecordIsRepaired()
+    {
+        using AccidentScript script = StartScrubbing(3, [1, 2, 3]);
+        script.Restart([1, 2, 3], _ => { });
+        script.UntilInSync(1, 2, 3);
+        script.Script.Run(3_000);
+        SimFile last = script.Node(2).Disk.PeekFile(script.Segments(2)[^1])!;
+        last.Flip(last.Written - 5, 1);
+        script.Script.Run(PeriodMs + 60_000);
+        Assert.Equal(0, DamagedSegments(script, 2));
     }
 
     [Fact]

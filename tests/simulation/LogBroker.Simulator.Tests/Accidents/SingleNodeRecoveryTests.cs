@@ -1,5 +1,5 @@
-using LogBroker.Cluster;
 using LogBroker.Protocol;
+using LogBroker.Storage;
 using LogBroker.TestKit;
 using static LogBroker.Simulator.Tests.AccidentScript;
 
@@ -21,7 +21,7 @@ public sealed class SingleNodeRecoveryTests
         script.FindDamage(T, isQuarantined ? [1] : []);
         byte[][] before = [.. script.Segments(1).Select(script.Node(1).Disk.ReadAll)];
         PartitionRecoveryPlan plan = script.Recover(T, validateOnly: true);
-        Assert.Equal(damaged.Select(record => new OffsetGap(record, record + 1)), plan.Emptied);
+        Assert.Equal(damaged, plan.Emptied.SelectMany(lost => Enumerable.Range((int)lost.From, (int)(lost.Until - lost.From))));
         Assert.Equal(before[..^1], script.Segments(1)[..^1].Select(script.Node(1).Disk.ReadAll));
         Assert.Equal(isQuarantined, script.Hosted(1, T)!.State == PartitionState.Quarantined);
 
@@ -76,9 +76,10 @@ public sealed class SingleNodeRecoveryTests
 
     /// <summary>The producer's next commit would cover the record, in an earlier segment, whose abort marker is lost.</summary>
     [Theory]
-    [InlineData(LossMode.KeepAll)]
-    [InlineData(LossMode.LoseUnsynced)]
-    public void R70_NoAbortedRecordAppearsAfterACrashAtAnyStep(LossMode mode)
+    [InlineData(LossMode.KeepAll, false)]
+    [InlineData(LossMode.LoseUnsynced, false)]
+    [InlineData(LossMode.LoseUnsynced, true)]
+    public void R70_NoAbortedRecordAppearsAfterACrashAtAnyStep(LossMode mode, bool isOutcomeStored)
     {
         bool hasCrashed = true;
         for (int operation = 1; hasCrashed; operation += 2)
@@ -98,9 +99,13 @@ public sealed class SingleNodeRecoveryTests
             _ = script.ReadAll(T);
             (SimFile file, int valueAt) = script.Find(1, record: 17);
             file.Flip(valueAt - Batch(new byte[15_000]).Length + 15_000, 1); // the last byte of the marker before it
+            byte[] index = StateKey.Of(script.Replica(1, T)!.Id, StateKind.OpenTransactions);
+            script.FindDamage(T, 1);
+            _ = script.Recover(T, validateOnly: true); // this closes the replica
+            script.Node(1).Store.Write(isOutcomeStored ? new StateBatch() : new StateBatch().Delete(index), sync: true);
             PartitionRecoveryPlan plan = script.Recover(T, validateOnly: true);
             Assert.Equal([new OffsetGap(first.Value + 6, first.Value + 7)], plan.Emptied);
-            Assert.Equal(first, Assert.Single(plan.EmptiedTransactions).First);
+            Assert.Equal(isOutcomeStored ? [] : [first], plan.EmptiedTransactions.Select(lost => lost.First));
 
             SimNode node = script.Node(1);
             node.Ended = () => script.Cluster.Scheduler.After(1, node.Start);
@@ -112,6 +117,24 @@ public sealed class SingleNodeRecoveryTests
             withdrawn.RequireNotServed(T, served);
             Assert.Equal(18, served.Count);
         }
+    }
+
+    [Fact]
+    public void R70_ACommittedTransactionKeepsItsRecordsWhenItsMarkerIsLost()
+    {
+        using var script = Start(1, [1]);
+        script.Write(1);
+        var committed = new ForgottenAbort(script.Script.Clients, T, new WithdrawnRecords());
+        Offset first = script.Await(committed.Write());
+        Assert.Null(script.Await(committed.CommitNext()));
+        script.Script.RunUntil(() => script.Replica(1, T)!.Log.Bounds.HighWatermark == first + 2);
+        script.Write(1);
+        script.Stop(1);
+        script.Node(1).Start();
+        (SimFile file, int valueAt) = script.Find(1, record: 13);
+        file.Flip(valueAt - Batch(new byte[15_000]).Length + 15_000, 1);
+        Assert.Equal([new OffsetGap(14, 15)], script.Recover(T).Emptied);
+        AssertServesAllBut(script, 16, [14]);
     }
 
     private static bool HasValue(AccidentScript script, string path, byte[] value) =>

@@ -1,4 +1,3 @@
-using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.TestKit;
 
@@ -68,7 +67,7 @@ internal sealed class DamagedPartition(Clients clients, bool hasTransaction)
             throw new SimViolation("LastCopyIsKept", $"{Partition}: intact records are on no disk any more, after {plan}");
         }
 
-        IEnumerable<RecordId> due = written.Where(r => hasCopies || (r.Offset >= plan.Start && r.Offset < plan.End));
+        IEnumerable<RecordId> due = written.Where(r => hasCopies || IsKept(plan, r.Offset));
         List<RecordId> read = await _client.ReadAll(Partition);
         _withdrawn.RequireNotServed(Partition, read);
         if (due.Concat(later).Except(read).ToArray() is [var lost, ..])
@@ -81,6 +80,9 @@ internal sealed class DamagedPartition(Clients clients, bool hasTransaction)
                 ? error
                 : true);
     }
+
+    internal static bool IsKept(PartitionRecoveryPlan plan, Offset offset) =>
+        offset >= plan.Start && offset < plan.End && !plan.Emptied.Any(lost => lost.From <= offset.Value && offset.Value < lost.Until);
 
     private async Task Write(int records)
     {
@@ -146,23 +148,25 @@ internal sealed class DamagedPartition(Clients clients, bool hasTransaction)
         $"the recovery of {Partition}",
         async broker => await broker.RecoverPartition(new RecoverPartitionCommand(Partition, [], validateOnly), default));
 
-    private async Task UntilInSync(SimNode[] nodes)
+    private Task UntilInSync(SimNode[] nodes) => UntilInSync(clients, Partition, nodes);
+
+    internal static async Task UntilInSync(Clients clients, TopicPartition partition, SimNode[] nodes)
     {
-        for (int ms = 0; !IsInSync(nodes); ms += 100)
+        for (int ms = 0; !IsInSync(partition, nodes); ms += 100)
         {
             if (ms > 60_000)
             {
-                throw new SimViolation("Converges", $"{Partition} does not have its {nodes.Length} replicas after a minute");
+                throw new SimViolation("Converges", $"{partition} does not have its {nodes.Length} replicas after a minute");
             }
 
             await clients.Sleep(100);
         }
     }
 
-    private static bool IsInSync(SimNode[] nodes)
+    private static bool IsInSync(TopicPartition partition, SimNode[] nodes)
     {
-        var replicas = nodes.Select(node => node.Broker?.Hosted.Find(Partition.Topic)?.Partitions[0].Replica).ToList();
-        return replicas.All(replica => replica is { HasVotingRights: true, VoterConfig.IsJoint: false }
+        var replicas = nodes.Select(node => node.Broker?.Hosted.Find(partition.Topic)?.Partitions[0].Replica).ToList();
+        return replicas.All(replica => replica is { HasVotingRights: true, VoterConfig.IsJoint: false, Log.CloseReason: null }
             && replica.Voters.Count == nodes.Length
             && replica.Log.Bounds.Durable == replicas[0]!.Log.Bounds.Appended);
     }

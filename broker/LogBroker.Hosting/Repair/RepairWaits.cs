@@ -1,0 +1,26 @@
+using System.Runtime.CompilerServices;
+using LogBroker.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace LogBroker.Hosting;
+
+/// <summary>Remembers why quarantined replicas cannot be repaired now. Opening a replica ends its entry. Thread-safe.</summary>
+internal sealed class RepairWaits(ILogger log)
+{
+    private readonly ConditionalWeakTable<HostedPartition, string> _reasons = [];
+
+    /// <summary>Null while its repair runs or is due.</summary>
+    public string? ReasonOf(HostedPartition replica) => _reasons.TryGetValue(replica, out string? reason) ? reason : null;
+
+    /// <summary>Logs each new reason.</summary>
+    public void Begin(HostedPartition replica, TopicPartition name, string reason)
+    {
+        if (ReasonOf(replica) != reason)
+        {
+            _reasons.AddOrUpdate(replica, reason);
+            RepairLog.Waiting(log, name.ToString(), reason);
+        }
+    }
+
+    public void End(HostedPartition replica) => _reasons.Remove(replica);
+}

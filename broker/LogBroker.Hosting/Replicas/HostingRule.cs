@@ -1,0 +1,36 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Hosting;
+
+/// <summary>
+/// Decides from target and current assignments whether a node keeps or deletes its replica (R37, R39). Pure. R-numbers are rules in
+/// docs/internals/replication.md.
+/// </summary>
+internal static class HostingRule
+{
+    /// <summary>
+    /// Returns the id of the newest pending reassignment that includes the node. The replica must store this id before a leader adds it to
+    /// a voter set (R38). Returns <see cref="VoterLists.NoChange"/> for a node that is in the current assignment and in every later target,
+    /// because it never leaves the voter set, and for the metadata log, which is never deleted.
+    /// </summary>
+    public static long RequiredMoveId(PartitionInfo partition, NodeId node)
+    {
+        IReadOnlyList<ReplicaAssignment> pending = partition.Assignments.Pending;
+        bool staysVoter = partition.Nodes.Contains(node) && pending.All(w => w.Nodes.Contains(node));
+        ReplicaAssignment? newest = staysVoter || partition.IsMetadata ? null : pending.LastOrDefault(w => w.Nodes.Contains(node));
+        return newest?.ReassignmentId ?? VoterLists.NoChange;
+    }
+
+    /// <summary>True if the replica must be deleted. Stale metadata deletes nothing, and every node keeps the metadata log.</summary>
+    /// <param name="partition">The partition, as far as this node has read the metadata.</param>
+    /// <param name="node">This node.</param>
+    /// <param name="storedMoveId">The id of the reassignment that the replica was created or last kept for.</param>
+    /// <param name="voterSets">
+    /// The voter sets in the replica's last epoch marker (the log entry that starts a leader epoch), or null. After the loss of a disk or
+    /// state store, only they show that a later reassignment added the node back.
+    /// </param>
+    public static bool MustDelete(PartitionInfo partition, NodeId node, long storedMoveId, VoterLists? voterSets) => !partition.IsMetadata
+        && partition.ReassignmentId > storedMoveId
+        && !partition.Includes(node)
+        && !(voterSets is not null && voterSets.Change > partition.ReassignmentId && voterSets.Contains(node));
+}
