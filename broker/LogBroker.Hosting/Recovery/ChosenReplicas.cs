@@ -145,7 +145,7 @@ internal sealed class ChosenReplicas(RepairParts parts, RecoveryStore store, Cha
     {
         try
         {
-            if (chosen.Epoch > 0 && log is not null && !IsIntact(log))
+            if ((chosen.Epoch > 0 || chosen.SuspectsDamage) && log is not null && !IsIntact(log))
             {
                 return null;
             }

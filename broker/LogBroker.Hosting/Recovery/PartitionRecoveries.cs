@@ -61,6 +61,7 @@ internal sealed class PartitionRecoveries(
             End = Math.Max(best.End.Offset.Value, deletedBefore),
             DeletedBefore = deletedBefore,
             HasAllCommitted = complete is not null,
+            SuspectsDamage = replicas.Any(replica => replica.IsDamaged),
             Empties = best.State.HasKeptEnd,
             Sources = { best.State.HasKeptEnd ? sources.Select(replica => replica.Node.Value) : [] },
         };

@@ -54,6 +54,17 @@ public sealed class EmptiedBatchesTests
         }
     }
 
+    /// <summary>Readers quarantine one leader after the other, and the last replica cannot lead.</summary>
+    [Fact]
+    public void R70_ThePlanShowsTheDamageOfAReplicaThatNobodyHasRead()
+    {
+        using var script = Start(3, [1, 2, 3]);
+        Array.ForEach([1, 2, 3], node => script.Damage(node, record: 5));
+        script.FindDamage(T, 1, 2);
+        script.Script.Run(5_000);
+        Assert.Equal([new OffsetGap(5, 6)], script.Recover(T, validateOnly: true).Emptied);
+    }
+
     [Fact]
     public void R70_AMissingSegmentTakesAllButTheBatchThatIsDamagedElsewhere()
     {
