@@ -292,7 +292,7 @@ internal sealed class ReplicaStates(
             state.KeptEndEpoch = end.Position.Epoch.Value;
             state.KeptEnd = end.Position.Offset.Value;
             state.KeepsEnd = end.IsWhole && damage is not MissingSegments && logs.HasFullVote(partition)
-                && StoredTailLoss.Load(env.Logs.State, partition.Id) == TailLoss.None;
+                && !logs.IsRecoveryDue(partition) && StoredTailLoss.Load(env.Logs.State, partition.Id) == TailLoss.None;
             prefix = prefix with { VoterSets = end.VoterSets };
         }
 

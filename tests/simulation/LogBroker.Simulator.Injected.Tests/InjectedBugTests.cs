@@ -53,7 +53,7 @@ public sealed class InjectedBugTests
         { 132, "membership", 1, 40 },
         { 33, "membership", 1, 40 },
         { 34, "membership", 6, 40 },
-        { 35, "membership", 273, 819 },
+        { 35, "membership", 428, 819 },
         { 37, "membership", 2, 40 },
         { 38, "membership", 1, 40 },
         { 39, "membership", 5, 40 },
@@ -102,9 +102,9 @@ public sealed class InjectedBugTests
     [InlineData(505, 30, "FullDiskGetsRoom")]
     [InlineData(701, 19, "Converges")]
     [InlineData(801, 2, "SnapshotIsReplay")]
-    [InlineData(901, 4, "LastCopyIsKept")]
+    [InlineData(901, 19, "LastCopyIsKept")]
     [InlineData(902, 25, "LastCopyIsKept")]
-    [InlineData(907, 4, "NoWrongByte")]
+    [InlineData(907, 16, "NoWrongByte")]
     [Guarantee("An accident on one node deletes nothing")]
     public void ASeedOfTheDefaultMixFindsTheBug(int script, int first, string invariant)
     {
@@ -115,7 +115,7 @@ public sealed class InjectedBugTests
     /// <summary>Two ways to lose a record that has an intact copy. With 56, the doubt is stored but ignored.</summary>
     [Theory]
     [InlineData(905, 18, "IntactCopyIsKept")]
-    [InlineData(906, 10, "CommittedIsDurable")]
+    [InlineData(906, 34, "CommittedIsDurable")]
     [InlineData(56, 34, "LeaderCompleteness")]
     public void DamageOnSeveralNodesFindsTheBug(int script, int first, string invariant) =>
         AssertIsFound(script, Swarm.OfDamage, first, Enumerable.Range(1, 500), name => name == invariant);

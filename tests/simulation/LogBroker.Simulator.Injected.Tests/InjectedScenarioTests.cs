@@ -51,7 +51,7 @@ public sealed class InjectedScenarioTests
     [InlineData(904, "DeletedStaysDeleted")]
     public void ARecoveredPartitionKeepsItsAbortsAndTrims(int bug, string invariant) => AssertIsFound(bug, invariant, () =>
     {
-        for (ulong seed = 1; seed <= 16; seed++)
+        for (ulong seed = 1; seed <= 40; seed++)
         {
             var script = Script.Start(3, seed, isChecked: false);
             foreach (SimNode node in script.Cluster.Nodes)
