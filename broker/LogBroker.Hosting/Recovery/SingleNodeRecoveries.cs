@@ -87,7 +87,15 @@ internal sealed class SingleNodeRecoveries(RepairParts parts, RecoveryStore stor
     {
         await survey.TakeCopies(log, lost, StableLog.Unlimited);
         await parts.Files.Run(replica, () => log.Empty(lost, StableLog.Unlimited, isLast =>
-            isLast ? parts.Logs.ForgetTransactions(partition.Id, parts.Logs.ForgetTable(partition)) : parts.Logs.ForgetTable(partition)));
+        {
+            StateBatch batch = parts.Logs.ForgetTable(partition);
+            if (lost.Transactions.Length > 0)
+            {
+                parts.Logs.AssumeLostEnd(partition.Id, batch); // a transaction that has lost its first batches must not commit the rest
+            }
+
+            return isLast ? parts.Logs.ForgetTransactions(partition.Id, batch) : batch;
+        }));
         HostingLog.Emptied(Self.Log, partition.Name, lost);
     }
 
@@ -102,6 +110,7 @@ internal sealed class SingleNodeRecoveries(RepairParts parts, RecoveryStore stor
             MayBeArchived = config.IsArchived || (config.IsCompacted && Self.Settings.HasArchive),
             IsCompacted = config.IsCompacted,
             KeepsEnd = keepsEnd,
+            AbortedTransactions = found.Lost.Transactions.Length > 0 ? found.Open : [],
         }.With(found.Lost);
     }
 

@@ -282,12 +282,9 @@ internal sealed class ReplicaStates(
     /// <summary>How far a quarantined log reaches, up to its first damage and beyond.</summary>
     private ReplicaState Scan(PartitionInfo partition, LogDamage damage)
     {
-        ClosedLog closed = logs.Of(partition);
-        IntactPrefix prefix = closed.FindIntactPrefix();
+        IntactPrefix prefix = logs.Of(partition).FindIntactPrefix();
         var state = new ReplicaState();
-        if (!partition.Topic.IsInternal // a coordinator's records depend on the earlier ones
-            && closed.AsDamagedLog() is { } log && log.Checkpoint.Epoch <= logs.StoredEpochOf(partition.Id) && log.Start == prefix.Start
-            && log.FindEnd(logs.CommittedEndOf(partition)) is var end && end.Position > prefix.End)
+        if (FindKeptEnd(partition, damage, prefix.Start) is { } end && end.Position > prefix.End)
         {
             state.KeptEndEpoch = end.Position.Epoch.Value;
             state.KeptEnd = end.Position.Offset.Value;
@@ -300,13 +297,29 @@ internal sealed class ReplicaStates(
         return state;
     }
 
+    /// <summary>Null if no damage of the log can be emptied. A coordinator's records depend on the earlier ones.</summary>
+    private DamagedLogEnd? FindKeptEnd(PartitionInfo partition, LogDamage damage, Offset start)
+    {
+        try
+        {
+            return !partition.Topic.IsInternal && logs.Of(partition).AsDamagedLog() is { } log
+                && log.Checkpoint.Epoch <= logs.StoredEpochOf(partition.Id) && log.Start == start
+                    ? log.FindEnd(logs.CommittedEndOf(partition))
+                    : null;
+        }
+        catch (DiskReadException) when (damage is UnreadableFile)
+        {
+            return null;
+        }
+    }
+
     private ReplicaState? TryScan(PartitionInfo partition, LogDamage damage)
     {
         try
         {
             return Scan(partition, damage);
         }
-        catch (DiskException e) when (e is DiskFullException or DiskBusyException or { Operation: "open" })
+        catch (DiskException e) when (e is DiskFullException or DiskBusyException or DiskReadException or { Operation: "open" })
         {
             HostingLog.NotHosted(env.Self.Log, partition.Name.ToString(), e.Message);
             return null;

@@ -20,8 +20,10 @@ internal sealed class SegmentTransfer(RepairParts parts, QuarantinedReplica repl
         bool isInstalling = false;
         try
         {
+            // A recovery must get no batch that its plan has not seen, such as an aborted one that only this replica has compacted.
+            NodeId[] mayBeClean = goOnWithoutCopy is not null && repair.MayBeCompacted ? [] : sources;
             Offset superseded = Offset.Zero;
-            CleanReplica? clean = await parts.Copies.FindClean(replica.Id, repair.Next, repair.End, sources);
+            CleanReplica? clean = await parts.Copies.FindClean(replica.Id, repair.Next, repair.End, mayBeClean);
             repair.PreferCopies(repair.Next, clean?.Until ?? repair.Next);
             while (!repair.IsComplete)
             {

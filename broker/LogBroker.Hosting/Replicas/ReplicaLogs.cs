@@ -214,6 +214,10 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
         return batch;
     }
 
+    /// <summary>Adds to a batch the note that makes a sole voter abort its open transactions, and fence their producers (T28).</summary>
+    public void AssumeLostEnd(PartitionId id, StateBatch batch) =>
+        LostEnd.Put(batch, logs.State, id, EndLoss.Assumed, new Epoch((StoredEpochOf(id)?.Value ?? 0) + 1));
+
     /// <summary>Adds to a batch the deletion of the stored transaction index, which is then rebuilt from the log.</summary>
     public StateBatch ForgetTransactions(PartitionId id, StateBatch batch)
     {
@@ -278,7 +282,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
         }
 
         var batch = new StateBatch();
-        LostEnd.Put(batch, logs.State, partition.Id, EndLoss.Assumed, new Epoch((options.EpochMax?.Value ?? 0) + 1));
+        AssumeLostEnd(partition.Id, batch);
         logs.StoreState(batch, "end of a log that has lost records");
         return KeepIntactPrefix(partition);
     }

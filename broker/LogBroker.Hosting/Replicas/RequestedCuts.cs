@@ -19,7 +19,15 @@ internal sealed class RequestedCuts(LocalNode self, LogEnvironment logs, Replica
         }
 
         Invariant.Require(self.IsStandalone); // a voter with peers would lose entries that it has acknowledged
-        if ((request.Next ?? Begin(partition, closed, request)) is { } next && Cut(partition, next) is { } failure)
+        Offset end = closed.FindIntactPrefix().End.Offset;
+        if (end < request.End)
+        {
+            // The request stays, because a read error may pass.
+            HostingLog.NotCut(self.Log, partition.Name.ToString(), end.Value, request.End.Value);
+            return new LogDamage(closed.Directory, 0, $"it is intact only before offset {end}, and was to be cut at {request.End}");
+        }
+
+        if (Cut(partition, request.Next ?? Begin(partition, closed, end)) is { } failure)
         {
             return failure;
         }
@@ -28,16 +36,9 @@ internal sealed class RequestedCuts(LocalNode self, LogEnvironment logs, Replica
         return null;
     }
 
-    /// <summary>Stores and returns the offset of the next record. Null if the log has less than the operator was shown.</summary>
-    private Offset? Begin(PartitionInfo partition, ClosedLog closed, CutRequest request)
+    /// <summary>Stores and returns the offset of the next record.</summary>
+    private Offset Begin(PartitionInfo partition, ClosedLog closed, Offset end)
     {
-        Offset end = closed.FindIntactPrefix().End.Offset;
-        if (end < request.End)
-        {
-            HostingLog.NotCut(self.Log, partition.Name.ToString(), end.Value, request.End.Value);
-            return null;
-        }
-
         // No client stores an offset of the broker's own topics, and a mirror has those of its source.
         bool reusesOffsets = partition.Topic.IsInternal || partition.Topic.Config.IsMirror;
         Offset next = reusesOffsets ? end : Offset.Max(end, closed.LoadCheckpoint()) + CutRequest.SkippedOffsets;
@@ -49,8 +50,7 @@ internal sealed class RequestedCuts(LocalNode self, LogEnvironment logs, Replica
     private CloseReason? Cut(PartitionInfo partition, Offset next)
     {
         StateBatch batch = partition.Topic.IsInternal ? new StateBatch() : replicaLogs.ForgetTable(partition);
-        var nextEpoch = new Epoch((replicaLogs.StoredEpochOf(partition.Id)?.Value ?? 0) + 1);
-        LostEnd.Put(batch, logs.State, partition.Id, EndLoss.Assumed, nextEpoch);
+        replicaLogs.AssumeLostEnd(partition.Id, batch);
         logs.StoreState(replicaLogs.ForgetTransactions(partition.Id, batch), "state of a log that is cut");
         LogOpening opening = replicaLogs.KeepIntactPrefix(partition);
         using PartitionLog? log = opening.Log;

@@ -21,7 +21,8 @@ namespace LogBroker.Metadata;
 ///                this node has neither an assignment nor files    Elsewhere
 /// </code>
 /// <c>PartitionOpener</c> does the opening, and <see cref="MayBecome"/> is asserted at each transition.
-/// The deletion of its topic ends any state.
+/// A start begins with it, and until it ends, the earlier state stays published. The deletion of its topic ends any state.
+/// A repair needs no operator; a recovery is an operator's decision. A quarantined replica is moved away only once it is open again.
 /// </summary>
 internal abstract class HostedPartition
 {
@@ -72,7 +73,7 @@ internal abstract class HostedPartition
         public override BrokerError Refusal(TopicPartition name) => remote.NotLeader(name);
     }
 
-    /// <summary>The replica runs.</summary>
+    /// <summary>The replica runs. From when its log has a CloseReason until it is closed, clients are shown a quarantine.</summary>
     internal sealed class Open(PartitionReplica replica) : HostedPartition(replica.Index)
     {
         public override PartitionReplica Replica => replica;
@@ -104,7 +105,7 @@ internal abstract class HostedPartition
         }
     }
 
-    /// <summary>The replica is closed, so it neither votes nor leads. Its files stay as they are until a repair or a recovery.</summary>
+    /// <summary>The replica is closed, so it neither votes nor leads. Only a repair, a recovery or retention changes its files.</summary>
     /// <param name="index">Its index in the topic.</param>
     /// <param name="damage">The damage.</param>
     /// <param name="others">Where clients are sent; null if this is the only replica.</param>

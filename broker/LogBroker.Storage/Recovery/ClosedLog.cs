@@ -41,8 +41,12 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
         return SegmentRepair.Begin(_files, damage, epochMax, truncateAt);
     }
 
-    /// <summary>Null if the log has lost its end, or the state store does not describe it. Only reads.</summary>
-    public DamagedLog? AsDamagedLog() => DamagedLog.Of(_files);
+    /// <summary>Null if the log has lost its end, or the state store does not describe it. An open log is only read.</summary>
+    public DamagedLog? AsDamagedLog()
+    {
+        RepairedSegment.Complete(_files);
+        return DamagedLog.Of(_files);
+    }
 
     /// <summary>True if the damaged segment has been deleted since, as retention may do while a reader finds the damage.</summary>
     public bool HasDeleted(LogDamage damage) =>

@@ -47,13 +47,13 @@ public sealed class SegmentRepair : SegmentCheck
     /// <summary>True if a copy may be a batch that this replica's compaction had removed, such as an aborted one.</summary>
     public bool UndoesCompaction => CopiedBatches > 0 && MayBeCompacted;
 
+    public bool MayBeCompacted => _log.Config.IsCompacted || CleanedUpto > Offset.Zero;
+
     public override bool PrefersCopy =>
         Next >= _preferred.From && Next < _preferred.Until && _writtenBytes + _pending.WrittenCount < _preferred.BytesMax;
 
     /// <summary>What an operator has given up, or null. Any other offsets that are skipped stay damaged in the new file.</summary>
     internal LostBatches? Lost { get; set; }
-
-    private bool MayBeCompacted => _log.Config.IsCompacted || CleanedUpto > Offset.Zero;
 
     private LogEnvironment Env => _log.Env;
 

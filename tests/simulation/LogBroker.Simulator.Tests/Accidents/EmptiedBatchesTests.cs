@@ -66,6 +66,21 @@ public sealed class EmptiedBatchesTests
     }
 
     [Fact]
+    [Guarantee("A failed read does not end the process")]
+    public void R70_ADirectoryThatCannotBeListedEndsNoNode()
+    {
+        using var script = Start(3, [2]);
+        DamageAll(script, [2]);
+        string directory = SimFiles.DirectoryOf(script.Segments(2)[0]);
+        script.Node(2).Disk.Fault = (call, path) =>
+            call == "readdir" && path == directory ? new DiskReadException(call, path, 24, "too many open files") : null;
+        Assert.Throws<InvalidOperationException>(() => script.Recover(T));
+        script.Node(2).Disk.Fault = null;
+        Assert.Equal([new OffsetGap(5, 6)], script.Recover(T).Emptied);
+        Assert.Equal(1, script.Node(2).Lives);
+    }
+
+    [Fact]
     public void R70_AMissingSegmentTakesAllButTheBatchThatIsDamagedElsewhere()
     {
         using var script = Start(3, [1, 2]);

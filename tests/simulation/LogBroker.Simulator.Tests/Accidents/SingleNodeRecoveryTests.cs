@@ -137,6 +137,51 @@ public sealed class SingleNodeRecoveryTests
         AssertServesAllBut(script, 16, [14]);
     }
 
+    [Fact]
+    public void R70_ATransactionThatLosesItsFirstBatchCannotCommitTheRest()
+    {
+        using var script = Start(1, [1]);
+        var open = new ForgottenAbort(script.Script.Clients, T, new WithdrawnRecords());
+        Offset first = script.Await(open.Write());
+        script.Write(1);
+        using var builder = new BatchBuilder(Limits.BatchBytesMax);
+        Assert.True(builder.TryAppend(1_000, "key"u8, "the rest"u8));
+        ProducerIdentity producer = open.Producer.Identity;
+        Assert.Null(script.Await(open.Producer.WriteAt(T, builder.Finish(producer.Id, producer.Epoch, 1).ToArray())).Error);
+        script.Damage(1, record: 12);
+        script.FindDamage(T, 1);
+        byte[] index = StateKey.Of(script.Replica(1, T)!.Id, StateKind.OpenTransactions);
+        _ = script.Recover(T, validateOnly: true); // this closes the replica
+        script.Node(1).Store.Write(new StateBatch().Delete(index), sync: true);
+
+        PartitionRecoveryPlan plan = script.Recover(T);
+        Assert.Equal((first, first + 2), (Assert.Single(plan.EmptiedTransactions).First, Assert.Single(plan.AbortedTransactions).First));
+        _ = script.Await(open.CommitNext());
+        script.AssertServes(0, 12);
+    }
+
+    [Fact]
+    public void R70_ARecoveryThatRanOutOfDescriptorsAtAnyStepCanBeRepeated()
+    {
+        bool hasFailed = true;
+        for (int failing = 1; hasFailed; failing++)
+        {
+            using var script = Start(1, [1]);
+            script.Damage(1, record: 5);
+            script.FindDamage(T, 1);
+            _ = script.Recover(T, validateOnly: true);
+            string directory = SimFiles.DirectoryOf(script.Segments(1)[0]);
+            int syncs = 0;
+            script.Node(1).Disk.Fault = (call, path) => call == "fsync" && path == directory && ++syncs == failing
+                ? new DiskBusyException("open", path, 24, "too many open files")
+                : null;
+            _ = script.Recover(T);
+            hasFailed = syncs >= failing;
+            script.Node(1).Disk.Fault = null;
+            AssertServesAllBut(script, 12, [5]);
+        }
+    }
+
     private static bool HasValue(AccidentScript script, string path, byte[] value) =>
         script.Node(1).Disk.ReadAll(path).AsSpan().IndexOf(value) >= 0;
 

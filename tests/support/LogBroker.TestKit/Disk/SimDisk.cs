@@ -128,6 +128,7 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
         lock (_gate)
         {
             Machine.RequireUp();
+            ThrowFault("readdir", directory);
             SimDirectory found = Find(directory) as SimDirectory
                 ?? throw new DiskReadException("readdir", directory, 2, "no such directory");
             return [.. found.Seen.OrderBy(e => e.Key, StringComparer.Ordinal).Select(e => new DiskEntry(e.Key, e.Value is SimDirectory))];
