@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Storage;
 
 namespace LogBroker.Coordinators;
 
@@ -208,7 +209,10 @@ internal sealed class CoordinatorRuntime : IReplicaHook
 
     private void Load()
     {
-        BrokerError? error = Store.Step(isLeading: true);
+        // A damaged log refuses the coordinator's first write, after which it would be loaded again at once.
+        BrokerError? error = _replica.Log.CloseReason is LogDamage damage
+            ? PartitionErrors.Quarantined(_replica.Name, damage)
+            : Store.Step(isLeading: true);
         if (error is null && !Store.IsCaughtUp)
         {
             _replica.Schedule();

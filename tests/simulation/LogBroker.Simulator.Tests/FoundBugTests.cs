@@ -358,6 +358,7 @@ public sealed class FoundBugTests
     [InlineData("every-factor", 111095511UL)] // after a recovery the store stayed too slow to take a long backlog before the deadline
     [InlineData("every-factor", 730000894UL)] // a removed replica's pre-votes made both voters campaign at the same tick, for ever
     [InlineData("every-factor", 51816032UL)] // a repair took the markers that a roll had moved for a lost tail, and caused doubt
+    [InlineData("every-factor", 870128UL)] // a coordinator on a damaged log was loaded again without pause
     [InlineData("every-factor", 177104910UL)] // after the healing, look-ups of the index kept the archive's tiny cache from the readers
     public void SeedsThatOnceFoundABugNowPass(string mixture, ulong seed)
     {
