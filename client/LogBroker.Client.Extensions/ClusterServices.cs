@@ -17,7 +17,8 @@ internal sealed class ClusterServices(IServiceProvider provider, string? key)
 
     public LogBrokerClient Client => Registered<LogBrokerClient>();
 
-    public Producer Producer => Registered<Producer>();
+    /// <summary>The shared producer, which the application may have registered itself; in a service scope, its flush scope.</summary>
+    public Producer Producer => ScopeProducers.Of(provider, Registered<Producer>());
 
     /// <summary>Sets the registered topic in a group's configured settings if they name no topic, which would fail validation.</summary>
     public static void SetDefaultTopic(IServiceCollection services, string? key, string group, string topic) =>

@@ -14,7 +14,7 @@ public static class LogBrokerRegistration
     /// container. It uses the application's <see cref="ILoggerFactory"/>, and the date of its <see cref="TimeProvider"/>. Settings
     /// are checked when a host starts, or when the client is made; an <see cref="OptionsValidationException"/> names what is wrong.
     /// <para>It also registers one <see cref="Producer"/>, as itself and as <see cref="IProducer"/>. It is flushed when the
-    /// host stops, and when the container is disposed of.</para>
+    /// host stops, and when the container is disposed of. Each service scope, such as a request, gets a flush scope of it.</para>
     /// </summary>
     /// <param name="services">The collection.</param>
     /// <param name="configuration">The section with the settings; see <see cref="LogBrokerSettings"/>.</param>
@@ -51,32 +51,28 @@ public static class LogBrokerRegistration
         ArgumentNullException.ThrowIfNull(services);
         ArgumentException.ThrowIfNullOrEmpty(key);
         AddSettings(services, key, configuration, configure);
-        AddShutdown(services);
+        AddProducerServices(services);
         services.TryAddKeyedSingleton(key, static (provider, name) => Make(provider, (string)name!));
-        services.TryAddKeyedSingleton(key, static (provider, name) => MakeProducer(new ClusterServices(provider, (string)name!)));
-        services.TryAddKeyedSingleton<IProducer>(key, static (provider, name) => provider.GetRequiredKeyedService<Producer>(name));
+        services.TryAddKeyedSingleton(key, static (provider, name) => new SharedProducer(new ClusterServices(provider, (string)name!)));
+        services.TryAddKeyedTransient(
+            key, static (provider, name) => ScopeProducers.Of(provider, provider.GetRequiredKeyedService<SharedProducer>(name).Producer));
+        services.TryAddKeyedTransient<IProducer>(key, static (provider, name) => new ClusterServices(provider, (string)name!).Producer);
         return services;
     }
 
     private static IServiceCollection AddClient(IServiceCollection services)
     {
-        AddShutdown(services);
+        AddProducerServices(services);
         services.TryAddSingleton(static provider => Make(provider, Options.DefaultName));
-        services.TryAddSingleton(static provider => MakeProducer(new ClusterServices(provider, null)));
-        services.TryAddSingleton<IProducer>(static provider => provider.GetRequiredService<Producer>());
+        services.TryAddSingleton(static provider => new SharedProducer(new ClusterServices(provider, null)));
+        services.TryAddTransient(static provider => ScopeProducers.Of(provider, provider.GetRequiredService<SharedProducer>().Producer));
+        services.TryAddTransient<IProducer>(static provider => new ClusterServices(provider, null).Producer);
         return services;
     }
 
-    private static Producer MakeProducer(ClusterServices cluster)
+    private static void AddProducerServices(IServiceCollection services)
     {
-        Producer producer =
-            cluster.Client.CreateProducer(cluster.Settings.Producers.TryGetValue("Default", out ProducerOptions? options) ? options : null);
-        cluster.Provider.GetRequiredService<ProducerShutdown>().Add(producer, cluster.Client.Options.LoggerFactory);
-        return producer;
-    }
-
-    private static void AddShutdown(IServiceCollection services)
-    {
+        ScopeProducers.Register(services);
         services.TryAddSingleton(static provider => new ProducerShutdown(provider.GetService<HandlerShutdown>()));
         services.AddHostedService(static provider => provider.GetRequiredService<ProducerShutdown>());
     }

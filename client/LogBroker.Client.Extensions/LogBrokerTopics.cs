@@ -1,12 +1,13 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 
 namespace LogBroker.Client.Extensions;
 
 /// <summary>
-/// Registers topics, and their producers, tables and consumers as singletons. Each can be injected by its interface. Where several have the
-/// same types, <c>[FromKeyedServices("topic")]</c> chooses one. The format of a type is the registered <see cref="ISerde{T}"/>, else the
-/// default of <see cref="Serde"/>, else JSON by <see cref="LogBrokerSettings.Json"/>.
+/// Registers topics, and their producers, tables and consumers. Each can be injected by its interface, also into singletons. Where several
+/// have the same types, <c>[FromKeyedServices("topic")]</c> chooses one. The format of a type is the registered <see cref="ISerde{T}"/>,
+/// else the default of <see cref="Serde"/>, else JSON by <see cref="LogBrokerSettings.Json"/>.
 /// </summary>
 public static class LogBrokerTopics
 {
@@ -33,14 +34,24 @@ public static class LogBrokerTopics
         return services.AddSingleton(new RequiredTopic(serviceKey, name, configure));
     }
 
-    /// <summary>Registers an <see cref="IProducer{TKey, TValue}"/>: a view of the application's one <see cref="Producer"/>.</summary>
+    /// <summary>
+    /// Registers an <see cref="IProducer{TKey, TValue}"/>: a view of the application's one <see cref="Producer"/>. The views of one service
+    /// scope share a flush scope.
+    /// </summary>
     /// <param name="services">The collection.</param>
     /// <param name="topic">The topic.</param>
     /// <param name="serviceKey">The key of the client; null for the client without a key.</param>
     public static IServiceCollection AddLogBrokerProducer<TKey, TValue>(
-        this IServiceCollection services, string topic, string? serviceKey = null) =>
+        this IServiceCollection services, string topic, string? serviceKey = null)
+    {
         Add<IProducer<TKey, TValue>>(
-            services, new Source(topic, serviceKey), c => c.Producer.For<TKey, TValue>(topic, c.SerdeOf<TKey>(), c.SerdeOf<TValue>()));
+            services,
+            new Source(topic, serviceKey),
+            c => c.Provider.GetRequiredKeyedService<TopicProducer<TKey, TValue>>(topic).In(c.Provider),
+            ServiceLifetime.Transient);
+        services.TryAddKeyedSingleton(topic, (root, _) => new TopicProducer<TKey, TValue>(new ClusterServices(root, serviceKey), topic));
+        return services;
+    }
 
     /// <summary>Registers an <see cref="ITable{TKey, TValue}"/> that writes through the application's one <see cref="Producer"/>.</summary>
     /// <param name="services">The collection.</param>
@@ -80,7 +91,9 @@ public static class LogBrokerTopics
             c => (IGroupConsumer<TKey, TValue>)c.Provider.GetRequiredKeyedService<IConsumer<TKey, TValue>>(topic));
     }
 
-    private static IServiceCollection Add<TService>(IServiceCollection services, Source source, Func<ClusterServices, TService> make)
+    private static IServiceCollection Add<TService>(
+        IServiceCollection services, Source source, Func<ClusterServices, TService> make,
+        ServiceLifetime lifetime = ServiceLifetime.Singleton)
         where TService : class
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -94,8 +107,9 @@ public static class LogBrokerTopics
         }
 
         services.AddSingleton(new Registered<TService>(source));
-        services.AddKeyedSingleton(source.Topic, (provider, _) => make(new ClusterServices(provider, source.Cluster)));
-        return services.AddSingleton(static provider => ResolveSingle<TService>(provider));
+        services.Add(new(typeof(TService), source.Topic, (provider, _) => make(new ClusterServices(provider, source.Cluster)), lifetime));
+        services.Add(new(typeof(TService), ResolveSingle<TService>, lifetime));
+        return services;
     }
 
     private static Source? Find<TService>(IServiceCollection services, string topic) =>

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Client.Extensions;
 
 /// <summary>
-/// Flushes the registered producers after all services have stopped, within the host's shutdown timeout, and closes them when they are
-/// disposed of. It logs failed records, because an exception would keep the host from stopping and disposing of its other services.
+/// Flushes the registered producers after all services have stopped, within the host's shutdown timeout, and closes them with the
+/// container. It logs failed records, because an exception would keep the host from stopping and disposing of its other services.
 /// </summary>
 /// <param name="handlers">Null if no handler is registered.</param>
 internal sealed class ProducerShutdown(HandlerShutdown? handlers) : IHostedLifecycleService
@@ -14,16 +14,20 @@ internal sealed class ProducerShutdown(HandlerShutdown? handlers) : IHostedLifec
     /// <summary>After a stop, whose timeout has ended by then: for records that services write while they are disposed of.</summary>
     private static readonly TimeSpan DisposalTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly ConcurrentBag<(Producer Producer, ILogger Log)> _producers = [];
+    private readonly ConcurrentDictionary<Producer, ILogger> _producers = [];
     private volatile bool _isHosted;
     private volatile bool _wasStopped;
 
     public void Add(Producer producer, ILoggerFactory logs)
     {
-        ILogger log = logs.CreateLogger("LogBroker.Client");
-        _producers.Add((producer, log));
-        producer.OnDisposing = () => _isHosted ? LogFailureAsync(CloseAsync(producer), log) : Task.CompletedTask;
+        _producers[producer] = logs.CreateLogger("LogBroker.Client");
+
+        // Not the producer's own flush, which throws again for the calling method's records.
+        producer.OnDisposing = () => _isHosted ? Task.CompletedTask : producer.CreateServiceScope().FlushAsync();
     }
+
+    public Task CloseAsync(Producer producer) =>
+        _isHosted ? LogFailureAsync(CloseInHostAsync(producer), _producers[producer]) : producer.CloseAsync(CancellationToken.None);
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {
@@ -44,7 +48,7 @@ internal sealed class ProducerShutdown(HandlerShutdown? handlers) : IHostedLifec
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StoppedAsync(CancellationToken cancellationToken) =>
-        Task.WhenAll(_producers.Select(known => LogFailureAsync(FlushOrCloseAsync(known.Producer, cancellationToken), known.Log)));
+        Task.WhenAll(_producers.Select(known => LogFailureAsync(FlushOrCloseAsync(known.Key, cancellationToken), known.Value)));
 
     private static async Task LogFailureAsync(Task flush, ILogger log)
     {
@@ -72,7 +76,7 @@ internal sealed class ProducerShutdown(HandlerShutdown? handlers) : IHostedLifec
         }
     }
 
-    private async Task CloseAsync(Producer producer)
+    private async Task CloseInHostAsync(Producer producer)
     {
         if (_wasStopped)
         {

@@ -22,7 +22,7 @@ public sealed partial class LogBrokerClient
     /// <see cref="HandlerOptions.ExactlyOnce"/>, <c>read_committed</c> consumers see each record that the handler writes exactly once.
     /// </summary>
     /// <remarks>
-    /// A record is handled when its call has returned, and the records that the call has enqueued on any producer are written. Slow
+    /// A record is handled when its call has returned, and the records that the call has started on any producer are written. Slow
     /// handlers and long retries do not count against <see cref="ConsumerOptions.MaxPollInterval"/>.
     /// </remarks>
     /// <param name="consumer">The group and its topics.</param>

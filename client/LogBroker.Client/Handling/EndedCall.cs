@@ -1,6 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>A call of a handler that has returned or thrown. Its attempt lasts until the records that it enqueued are written.</summary>
+/// <summary>A call of a handler that has returned or thrown. Its attempt lasts until the records that it started are written.</summary>
 internal readonly struct EndedCall
 {
     private readonly AttemptFailure? _failure;
@@ -12,6 +12,9 @@ internal readonly struct EndedCall
     public EndedCall(HandlerScope records) => _records = records;
 
     public ProcessSpan? Span { get; init; }
+
+    /// <summary>False if it has thrown.</summary>
+    public bool HasReturned => _records is not null;
 
     public bool HasPendingRecords => _records is { Completed.IsCompleted: false };
 
@@ -25,8 +28,7 @@ internal readonly struct EndedCall
         return End(HasPendingRecords ? new AttemptFailure(new OperationCanceledException(abort), IsUnreadable: false) : FailureOfRecords());
     }
 
-    private AttemptFailure? FailureOfRecords() =>
-        _records?.Unreported().ToException("the handler enqueued") is { } error ? new AttemptFailure(error, IsUnreadable: false) : null;
+    private AttemptFailure? FailureOfRecords() => _records?.FindFailure() is { } error ? new(error, IsUnreadable: false) : null;
 
     private AttemptFailure? End(AttemptFailure? failure)
     {

@@ -44,18 +44,23 @@ internal sealed class HandlerCall<TKey, TValue>(
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(abort);
         using ITimer timer = _invoker.StartTimeout(pending, either);
-        return await TryAsync(pending.Record, pending.Origin, attempt, either.Token, abort).ConfigureAwait(false);
+        return await CallAsync(pending.Record, pending.Origin, attempt, pending.EarlyCall, either.Token, abort).ConfigureAwait(false);
     }
 
-    public async ValueTask<EndedCall> TryAsync(
-        ConsumedRecord record, DeadLetter? origin, int attempt, CancellationToken token, CancellationToken abort)
+    public ValueTask<EndedCall> TryAsync(
+        ConsumedRecord record, DeadLetter? origin, int attempt, CancellationToken token, CancellationToken abort) =>
+        CallAsync(record, origin, attempt, early: null, token, abort);
+
+    private async ValueTask<EndedCall> CallAsync(
+        ConsumedRecord record, DeadLetter? origin, int attempt, EarlyCall? early, CancellationToken token, CancellationToken abort)
     {
         var span = ProcessSpan.Start(calls, group, record, attempt);
         EndedCall ended;
         try
         {
             var typed = await deserializers.DeserializeAsync(record, origin?.Topic ?? record.Topic, token).ConfigureAwait(false);
-            ended = await _invoker.CallAsync(WithOrigin(typed, origin) with { Attempt = attempt }, token, abort).ConfigureAwait(false);
+            typed = WithOrigin(typed, origin) with { Attempt = attempt };
+            ended = await _invoker.CallAsync(typed, early, token, abort).ConfigureAwait(false);
         }
         catch (Exception e)
         {

@@ -13,9 +13,9 @@ internal sealed class HandlerInvoker<TInput>(
     public ITimer StartTimeout(PendingRecord first, CancellationTokenSource call) =>
         calls.Options.TimeProvider.CreateTimer(_ => TimeOut(first, call), null, options.AttemptTimeout, Timeout.InfiniteTimeSpan);
 
-    public async ValueTask<EndedCall> CallAsync(TInput input, CancellationToken token, CancellationToken abort)
+    public async ValueTask<EndedCall> CallAsync(TInput input, EarlyCall? early, CancellationToken token, CancellationToken abort)
     {
-        HandlerScope scope = HandlerScope.Begin();
+        HandlerScope scope = HandlerScope.Begin(early?.EarlierOutput);
         try
         {
             bool needsThread = HandlerThreads.NeedsOwnThreads && Volatile.Read(ref _blockingCalls) > 0;

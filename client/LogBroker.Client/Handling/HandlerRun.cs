@@ -14,6 +14,9 @@ internal sealed class HandlerRun
     private readonly DeadLetterWriter _deadLetters;
     private readonly RecordAttempts _attempts;
     private readonly BatchAttempts? _batches;
+
+    /// <summary>Null if a key's next call waits until its previous record is finished.</summary>
+    private readonly EarlyCalls? _earlyCalls;
     private readonly PendingBudget _budget;
     private readonly Lock _lock = new();
     private readonly HashSet<PartitionWork> _partitions = [];
@@ -29,7 +32,9 @@ internal sealed class HandlerRun
         _budget = new PendingBudget(options, batchCall is null ? 1 : options.BatchSize, () => Core.Fetcher.WakeReader());
         _deadLetters = new DeadLetterWriter(client);
         var slots = new HandlerSlots(options);
-        _attempts = new RecordAttempts(client, consumer.GroupId, options, slots, call, _deadLetters);
+        bool runsAhead = batchCall is null && options is { OnFailure: FailurePolicy.DeadLetter, ExactlyOnce: false };
+        _earlyCalls = runsAhead && options.Order != HandlingOrder.None ? new EarlyCalls(slots, call) : null;
+        _attempts = new RecordAttempts(client, consumer, options, slots, call, _deadLetters, _earlyCalls);
         _batches = batchCall is null ? null : new(client.Calls, consumer.GroupId, options, slots, _budget, batchCall, _attempts);
         _consumer = client.CreateConsumer(consumer with
         {
@@ -136,7 +141,16 @@ internal sealed class HandlerRun
         }
 
         var pending = new PendingRecord(record, _options.Order) { Origin = origin };
-        if (work.Add(pending))
+        if (!work.Add(pending))
+        {
+            return;
+        }
+
+        if (pending.EarlyCall is not null)
+        {
+            _earlyCalls!.Start(work, pending);
+        }
+        else
         {
             ThreadPool.QueueUserWorkItem(
                 static s => _ = s.Run.RunChainAsync(s.Work, s.First), (Run: this, Work: work, First: pending), preferLocal: false);

@@ -88,7 +88,10 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget budget)
         }
     }
 
-    /// <summary>Adds the next record. True if it waits for no other record, so the caller must start a task for its ordering key.</summary>
+    /// <summary>
+    /// Adds the next record. True if it waits for no other call, so the caller must start its <see cref="PendingRecord.EarlyCall"/> or,
+    /// without one, a task for its ordering key.
+    /// </summary>
     public bool Add(PendingRecord record)
     {
         lock (_lock)
@@ -116,7 +119,42 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget budget)
             _lastByKey.TryGetValue(key, out PendingRecord? before);
             _lastByKey[key] = record;
             before?.Next = record;
-            return before is null;
+            record.EarlyCall = before?.Stage == CallStage.Returned ? new EarlyCall() : null;
+            return before is null || record.EarlyCall is not null;
+        }
+    }
+
+    /// <summary>Notes that a record's call has returned. Returns its key's next record if the caller must make its early call.</summary>
+    public PendingRecord? OnReturned(PendingRecord record)
+    {
+        lock (_lock)
+        {
+            if (record.Stage != CallStage.First)
+            {
+                return null;
+            }
+
+            record.Stage = CallStage.Returned;
+            record.Next?.EarlyCall = new EarlyCall();
+            return record.Next;
+        }
+    }
+
+    /// <summary>Lets no more early calls follow a record whose attempt has failed, and returns the records that have one.</summary>
+    public List<PendingRecord> DiscardEarlyCallsAfter(PendingRecord failed)
+    {
+        lock (_lock)
+        {
+            failed.Stage = CallStage.Repeating;
+            List<PendingRecord> discarded = [];
+            for (PendingRecord? record = failed.Next; record is { EarlyCall: { } early }; record = record.Next)
+            {
+                record.Stage = CallStage.Repeating;
+                early.Discard();
+                discarded.Add(record);
+            }
+
+            return discarded;
         }
     }
 

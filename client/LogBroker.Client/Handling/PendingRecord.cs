@@ -30,6 +30,25 @@ internal sealed class PendingRecord
 
     /// <summary>The next record with the same ordering key, which waits for this one.</summary>
     public PendingRecord? Next { get; set; }
+
+    /// <summary>Guarded by the lock of <see cref="PartitionWork"/>.</summary>
+    public CallStage Stage { get; set; }
+
+    /// <summary>Its first call, if that may start before the earlier records of its key are finished; else null.</summary>
+    public EarlyCall? EarlyCall { get; set; }
+}
+
+/// <summary>Decides whether the next record of a key may be called before this one is finished.</summary>
+internal enum CallStage
+{
+    /// <summary>Not yet: its first call has not returned.</summary>
+    First,
+
+    /// <summary>Yes: its first call has returned.</summary>
+    Returned,
+
+    /// <summary>No: its attempt has failed, or its early call was discarded.</summary>
+    Repeating,
 }
 
 /// <summary>Records of a partition with equal ordering keys are handled sequentially. Compared by content.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using LogBroker.Protocol;
 
 namespace LogBroker.Client;
@@ -7,7 +8,8 @@ namespace LogBroker.Client;
 /// not yet written, uses none of the <see cref="HandlerOptions.Concurrency"/> slots, so other keys continue. Thread-safe.
 /// </summary>
 internal sealed class RecordAttempts(
-    LogBrokerClient client, string group, HandlerOptions options, HandlerSlots slots, IHandlerCall call, DeadLetterWriter deadLetters)
+    LogBrokerClient client, ConsumerOptions consumer, HandlerOptions options, HandlerSlots slots, IHandlerCall call,
+    DeadLetterWriter deadLetters, EarlyCalls? earlyCalls)
 {
     private readonly RetryPolicy _retry = new(options.RetryBackoff, options.RetryBackoffMax, Random.Shared.NextDouble);
     private long _handled;
@@ -19,6 +21,20 @@ internal sealed class RecordAttempts(
     /// <summary>The number of dead letters that were written.</summary>
     public long DeadLettered => Interlocked.Read(ref _deadLettered);
 
+    private string Group => consumer.GroupId;
+
+    /// <summary>Ends an attempt, with the results that it has collected.</summary>
+    /// <exception cref="InvalidOperationException">See <see cref="HandlerResults.Refusal"/>.</exception>
+    public static void EndAttempt(PartitionWork work, ReadOnlySpan<PendingRecord> records, bool isDone, HandlerResults? collector)
+    {
+        HandlerResult[]? results = collector?.Close();
+        work.EndAttempt(records, isDone && collector?.Refusal is null, results);
+        if (collector?.Refusal is { } refusal)
+        {
+            ExceptionDispatchInfo.Throw(refusal);
+        }
+    }
+
     /// <summary>Returns the record when it is done; null when it is left to the next owner of the partition.</summary>
     /// <exception cref="OperationCanceledException">The partition is closing, and the record is not done.</exception>
     public async ValueTask<PendingRecord?> ProcessAsync(PartitionWork work, PendingRecord pending)
@@ -27,25 +43,34 @@ internal sealed class RecordAttempts(
         int serializerFailures = 0;
         while (true)
         {
-            await slots.EnterAsync(work).ConfigureAwait(false);
-            if (!work.TryBeginAttempt(pending))
+            HandlerResults? collector = null;
+            if ((pending.EarlyCall is null ? null : await EarlyCalls.TakeAsync(pending).ConfigureAwait(false)) is not { } ended)
             {
-                slots.Exit();
-                return null;
-            }
+                await slots.EnterAsync(work).ConfigureAwait(false);
+                if (!work.TryBeginAttempt(pending))
+                {
+                    slots.Exit();
+                    return null;
+                }
 
-            HandlerResults? collector = CollectResults();
-            EndedCall ended = await call.TryAsync(pending, attempt, work.Aborted).ConfigureAwait(false);
-            HandlerResult[]? results = collector?.Close();
-            slots.Exit();
+                collector = CollectResults(work, [pending]);
+                ended = await call.TryAsync(pending, attempt, work.Aborted).ConfigureAwait(false);
+                slots.Exit();
+                if (ended.HasPendingRecords)
+                {
+                    earlyCalls?.StartAfter(work, pending);
+                }
+            }
 
             AttemptFailure? failure = await ended.EndAttemptAsync(work.Aborted).ConfigureAwait(false);
             Interlocked.Add(ref _handled, failure is null ? 1 : 0);
-            work.EndAttempt([pending], isDone: failure is null, results);
+            EndAttempt(work, [pending], isDone: failure is null, collector);
             if (failure is null)
             {
                 return pending;
             }
+
+            await EarlyCalls.GoBackAsync(work, pending).ConfigureAwait(false);
 
             // A failure during a stop may be caused by the stop, so it must not produce a dead letter.
             work.Closing.ThrowIfCancellationRequested();
@@ -59,7 +84,7 @@ internal sealed class RecordAttempts(
 
             if (options.OnFailure == FailurePolicy.DeadLetter && (attempt >= options.Attempts || failure.IsPermanent(options)))
             {
-                var letter = DeadLetter.Of(pending.Record, group, failure.IsUnreadable ? 0 : attempt, failure.Error);
+                var letter = DeadLetter.Of(pending.Record, Group, failure.IsUnreadable ? 0 : attempt, failure.Error);
                 if (pending.Origin is { } origin)
                 {
                     letter = letter.WithOriginOf(origin);
@@ -69,7 +94,7 @@ internal sealed class RecordAttempts(
             }
 
             TimeSpan wait = (failure.Error as RetryLaterException)?.Delay ?? _retry.Wait(attempt);
-            LogEvents.AttemptFailed(client.Calls.Log, failure.Error, group, attempt, work.Held.Id, pending.Offset, wait.TotalSeconds);
+            LogEvents.AttemptFailed(client.Calls.Log, failure.Error, Group, attempt, work.Held.Id, pending.Offset, wait.TotalSeconds);
             await Task.Delay(wait, client.Options.TimeProvider, work.Closing).ConfigureAwait(false);
             if (attempt < int.MaxValue)
             {
@@ -79,7 +104,9 @@ internal sealed class RecordAttempts(
     }
 
     /// <summary>In an exactly-once handler, collects the records that the calling async method produces from here on.</summary>
-    public HandlerResults? CollectResults() => options.ExactlyOnce ? client.HandlerResults = new HandlerResults() : null;
+    public HandlerResults? CollectResults(PartitionWork work, ReadOnlySpan<PendingRecord> records) => options.ExactlyOnce
+        ? client.HandlerResults = new HandlerResults(new TableReads([.. records], work.Results, consumer, options.Order))
+        : null;
 
     private async Task<bool> WriteDeadLetterAsync(PartitionWork work, PendingRecord pending, DeadLetter letter, Exception error)
     {
@@ -88,7 +115,7 @@ internal sealed class RecordAttempts(
         {
             bool isWritten = false;
             TimeSpan wait = _retry.Wait(attempt);
-            HandlerResults? results = CollectResults();
+            HandlerResults? collector = CollectResults(work, [pending]);
             try
             {
                 await deadLetters.WriteAsync(topic, pending.Record, letter, work.Aborted).ConfigureAwait(false);
@@ -99,11 +126,11 @@ internal sealed class RecordAttempts(
             }
             catch (LogBrokerException e)
             {
-                LogEvents.DeadLetterFailed(client.Calls.Log, group, work.Held.Id, pending.Offset, topic, wait.TotalSeconds, e.Message);
+                LogEvents.DeadLetterFailed(client.Calls.Log, Group, work.Held.Id, pending.Offset, topic, wait.TotalSeconds, e.Message);
             }
             finally
             {
-                work.EndAttempt([pending], isWritten, results?.Close());
+                EndAttempt(work, [pending], isWritten, collector);
             }
 
             await Task.Delay(wait, client.Options.TimeProvider, work.Closing).ConfigureAwait(false);
@@ -114,7 +141,7 @@ internal sealed class RecordAttempts(
 
     private void Report(TopicPartition partition, long offset, string topic, DeadLetter letter, Exception error)
     {
-        LogEvents.DeadLetterWritten(client.Calls.Log, error, group, partition, offset, topic, letter.Attempts);
+        LogEvents.DeadLetterWritten(client.Calls.Log, error, Group, partition, offset, topic, letter.Attempts);
         letter.Count(client.Calls);
     }
 }

@@ -7,21 +7,32 @@ namespace LogBroker.Client;
 internal sealed record HandlerResult(string Topic, ProducerRecord Record, ProducerOptions Options)
 {
     public ProducerRecord Record { get; set; } = Record;
+
+    public TableKey? Key => Record.Key is { } key ? new TableKey(Topic, key) : null;
 }
 
 /// <summary>
 /// Collects the records that one attempt of an exactly-once handler writes. They reach the broker only if the attempt succeeds, so a
 /// transaction never stays open while a handler runs. Thread-safe.
 /// </summary>
-internal sealed class HandlerResults
+internal sealed class HandlerResults(TableReads reads)
 {
     private readonly Lock _lock = new();
     private readonly List<HandlerResult> _results = [];
+
+    /// <summary>The last result of each key. Null until the call reads a table.</summary>
+    private Dictionary<TableKey, HandlerResult>? _latest;
     private bool _isClosed;
+
+    /// <summary>Set if the call has tried a write that could lose an update. That ends the handler, even if the call catches it.</summary>
+    public InvalidOperationException? Refusal { get; private set; }
+
+    private Dictionary<TableKey, HandlerResult> Latest => _latest ??= _results
+        .Where(static result => result.Key is not null).GroupBy(static result => result.Key!.Value).ToDictionary(g => g.Key, g => g.Last());
 
     /// <summary>Adds a record. It is validated now, so that an invalid one fails the handler's call, not the transaction.</summary>
     /// <exception cref="LogBrokerException">The record is too large, or its topic or partition does not exist.</exception>
-    /// <exception cref="InvalidOperationException">The record has a condition, or the attempt has ended.</exception>
+    /// <exception cref="InvalidOperationException">It has a condition or could lose an update, or the attempt has ended.</exception>
     public async ValueTask<ProduceReceipt> AddAsync(ProducerCore producer, string topic, ProducerRecord record, CancellationToken cancel)
     {
         RecordChecks.Check(record);
@@ -34,11 +45,7 @@ internal sealed class HandlerResults
 
         // Added before the first wait, so that records keep the order of the calls.
         var result = new HandlerResult(topic, record.Copy() with { TimestampMs = producer.TimestampMs(record) }, producer.Options);
-        lock (_lock)
-        {
-            _results.Add(_isClosed ? throw LateWrite(topic) : result);
-        }
-
+        Add(result);
         try
         {
             int partition = await producer.ChoosePartitionAsync(topic, result.Record, cancel).ConfigureAwait(false);
@@ -55,6 +62,7 @@ internal sealed class HandlerResults
             lock (_lock)
             {
                 _results.RemoveAll(other => ReferenceEquals(other, result));
+                _latest = null;
             }
 
             throw;
@@ -69,6 +77,24 @@ internal sealed class HandlerResults
         onDelivered?.Invoke(state, receipt, null);
     }
 
+    /// <summary>Notes a table read. Returns the uncommitted write that answers it, or null if the table does.</summary>
+    public HandlerResult? Read(TableKey key)
+    {
+        lock (_lock)
+        {
+            return Latest.GetValueOrDefault(key) ?? reads.Read(key);
+        }
+    }
+
+    /// <summary>As <see cref="Read"/>, for all keys with a prefix.</summary>
+    public HandlerResult[] Scan(TableKey prefix)
+    {
+        lock (_lock)
+        {
+            return [.. Latest.Where(own => own.Key.StartsWith(prefix)).Select(own => own.Value).UnionBy(reads.Scan(prefix), r => r.Key)];
+        }
+    }
+
     /// <summary>Ends the attempt, and returns its records in the order of the calls.</summary>
     public HandlerResult[] Close()
     {
@@ -76,6 +102,29 @@ internal sealed class HandlerResults
         {
             _isClosed = true;
             return [.. _results];
+        }
+    }
+
+    private void Add(HandlerResult result)
+    {
+        lock (_lock)
+        {
+            if (_isClosed)
+            {
+                throw LateWrite(result.Topic);
+            }
+
+            if (result.Key is { } key)
+            {
+                if (reads.CheckWrite(key) is { } refusal)
+                {
+                    throw Refusal = refusal;
+                }
+
+                _latest?[key] = result;
+            }
+
+            _results.Add(result);
         }
     }
 

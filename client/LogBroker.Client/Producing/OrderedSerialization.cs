@@ -52,8 +52,8 @@ internal readonly struct OrderedSerialization<TKey, TValue>(
             }
 
             accepted = delivery is { } listener
-                ? WithoutReceiptAsync(producer.EnqueueAsync(topic, record, listener, cancellation))
-                : producer.ProduceAsync(topic, record, cancellation);
+                ? StartedWrite.WithoutReceiptAsync(producer.EnqueueAsync(topic, record, listener, cancellation))
+                : producer.Produce(topic, record, cancellation);
         }
         finally
         {
@@ -67,12 +67,6 @@ internal readonly struct OrderedSerialization<TKey, TValue>(
         {
             return await accepted.ConfigureAwait(false);
         }
-    }
-
-    private static async ValueTask<ProduceReceipt> WithoutReceiptAsync(ValueTask enqueued)
-    {
-        await enqueued.ConfigureAwait(false);
-        return default;
     }
 
     /// <summary>A serializer that hangs must not hold up the later records forever.</summary>

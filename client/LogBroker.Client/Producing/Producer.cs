@@ -25,12 +25,12 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
         _core = new ProducerCore(client, options) { TransactionalId = transactionalId };
     }
 
-    private Producer(Producer viewed)
+    private Producer(Producer viewed, FlushScope scope)
     {
         Options = viewed.Options;
         _client = viewed._client;
         _core = viewed._core;
-        _scope = new FlushScope(viewed._scope);
+        _scope = scope;
     }
 
     /// <summary>The options that the producer was created with.</summary>
@@ -39,7 +39,7 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
     /// <summary>The memory held by records that are not yet acknowledged.</summary>
     public long BufferedBytes => _core.BufferedBytes;
 
-    /// <summary>Runs at the start of disposal. A host closes its producer here, with its own time limit and log.</summary>
+    /// <summary>Runs in place of disposal. A host closes its producer itself, after the services that use it.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Func<Task>? OnDisposing { get; set; }
 
@@ -69,7 +69,11 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
     /// and need not be disposed of. A failure that it has not reported also fails the attempt of the handler that enqueued the record, or
     /// else this producer's disposal and its flush outside of handlers.
     /// </summary>
-    public Producer CreateFlushScope() => new(this);
+    public Producer CreateFlushScope() => new(this, new FlushScope(_scope));
+
+    /// <summary>For a host: the flush scope of a service scope. It also throws for unreported failures that belong to no scope.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public Producer CreateServiceScope() => new(this, new FlushScope(_scope) { ReplacesProducer = true });
 
     IProducer IProducer.CreateFlushScope() => CreateFlushScope();
 
@@ -87,6 +91,7 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
     }
 
     /// <summary>Writes a record and waits for its acknowledgement. Await the <see cref="ValueTask"/> only once.</summary>
+    /// <remarks>In a handler, the attempt waits for the record, and fails with it unless the call has awaited it.</remarks>
     /// <param name="topic">The topic.</param>
     /// <param name="record">The record; its bytes may be reused when the call returns, unless the call had to wait for memory or
     /// metadata.</param>
@@ -95,7 +100,7 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
     /// <exception cref="OutcomeUnknownException">It may have been written.</exception>
     /// <exception cref="ObjectDisposedException">The producer was disposed of.</exception>
     public ValueTask<ProduceReceipt> ProduceAsync(string topic, ProducerRecord record, CancellationToken cancellationToken = default) =>
-        IsTraced ? Produce(topic, TraceHeaders.AddTo(record), cancellationToken) : Produce(topic, record, cancellationToken);
+        StartedWrite.Track(Produce(topic, record, cancellationToken));
 
     /// <summary>
     /// Buffers a record, waiting only for buffer space and, on the first record of a topic, for its metadata. If the record fails later,
@@ -105,7 +110,7 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
     /// <exception cref="LogBrokerException">The record is too large, or its topic or partition does not exist.</exception>
     /// <exception cref="ObjectDisposedException">The producer was disposed of.</exception>
     public ValueTask EnqueueAsync(string topic, ProducerRecord record, CancellationToken cancellationToken = default) =>
-        Enqueue(topic, record, null, null, cancellationToken);
+        Track(Enqueue(topic, record, null, null, cancellationToken));
 
     /// <summary>Buffers a record and reports its result to a callback. <see cref="FlushAsync"/> does not throw for this record.</summary>
     public ValueTask EnqueueAsync(
@@ -116,15 +121,14 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(onDelivered);
-        return Enqueue(topic, record, onDelivered, state, cancellationToken);
+        return Track(Enqueue(topic, record, onDelivered, state, cancellationToken));
     }
 
     /// <summary>Sends everything now and waits until every buffered record is acknowledged or has failed.</summary>
     /// <remarks>
-    /// The flush of a scope throws for the records that were enqueued through it. In a handler, a producer's flush throws for that call's
-    /// records, and for unreported failures that belong to no scope or call. Elsewhere it throws for the failures that no flush had
-    /// reported when it began, and for those since its own method's first unflushed record, but never for the records of a handler. So
-    /// callers that share a producer through helpers or tasks need <see cref="CreateFlushScope"/> or <see cref="ProduceAsync"/>.
+    /// It throws for the caller's own records: those that were enqueued through this scope, in this call of a handler, or else directly on
+    /// the producer. Except on a scope from <see cref="CreateFlushScope"/>, it also throws for unreported failures that belong to no scope
+    /// or call. Callers that share a producer outside of handlers and service scopes need <see cref="CreateFlushScope"/>.
     /// </remarks>
     /// <exception cref="LogBrokerException">Records that were enqueued without a callback have failed.</exception>
     public Task FlushAsync(CancellationToken cancellationToken = default) => _core.FlushAsync(_scope, cancellationToken);
@@ -133,7 +137,7 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
     /// Flushes and closes the streams. It may take up to <see cref="ProducerOptions.DeliveryTimeout"/>, and throws for the failures that no
     /// flush has reported. A scope does nothing.
     /// </summary>
-    public ValueTask DisposeAsync() => new(OnDisposing is { } hook ? CloseAfterAsync(hook()) : CloseAsync(CancellationToken.None));
+    public ValueTask DisposeAsync() => new(OnDisposing?.Invoke() ?? CloseAsync(CancellationToken.None));
 
     /// <summary>As <see cref="DisposeAsync"/>, but blocks the thread.</summary>
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
@@ -174,16 +178,15 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
     internal ValueTask EnqueueAsync(string topic, in ProducerRecord record, in Delivery delivery, CancellationToken cancellation) =>
         IsTraced ? Append(topic, TraceHeaders.AddTo(record), delivery, cancellation) : Append(topic, record, delivery, cancellation);
 
-    private async Task CloseAfterAsync(Task first)
-    {
-        await first.ConfigureAwait(false);
-        await CloseAsync(CancellationToken.None).ConfigureAwait(false);
-    }
+    /// <summary>As <see cref="StartedWrite.Track(ValueTask)"/>, except in a transaction, which reports its records itself.</summary>
+    internal ValueTask Track(ValueTask enqueued) => _core.TransactionalId is null ? StartedWrite.Track(enqueued) : enqueued;
 
-    private ValueTask<ProduceReceipt> Produce(string topic, in ProducerRecord record, CancellationToken cancel) =>
-        Results is { } results ? results.AddAsync(_core, topic, record, cancel) : _core.ProduceAsync(topic, record, cancel);
+    /// <summary>As <see cref="ProduceAsync"/>, for a caller that tracks a task of its own.</summary>
+    internal ValueTask<ProduceReceipt> Produce(string topic, in ProducerRecord record, CancellationToken cancel) =>
+        IsTraced ? AppendAndWait(topic, TraceHeaders.AddTo(record), cancel) : AppendAndWait(topic, record, cancel);
 
-    private ValueTask Enqueue(string topic, in ProducerRecord record, DeliveryCallback? callback, object? state, CancellationToken cancel)
+    /// <summary>Enqueues a record for a caller that tracks the task.</summary>
+    internal ValueTask Enqueue(string topic, in ProducerRecord record, DeliveryCallback? callback, object? state, CancellationToken cancel)
     {
         Delivery delivery = BeginEnqueue(callback, state);
         try
@@ -195,6 +198,9 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
             delivery.Call?.RemovePending();
         }
     }
+
+    private ValueTask<ProduceReceipt> AppendAndWait(string topic, in ProducerRecord record, CancellationToken cancel) =>
+        Results is { } results ? results.AddAsync(_core, topic, record, cancel) : _core.ProduceAsync(topic, record, cancel);
 
     private ValueTask Append(string topic, in ProducerRecord record, in Delivery delivery, CancellationToken cancel) =>
         Results is { } results

@@ -30,23 +30,14 @@ public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>, IAsyncDisp
     public Producer Untyped { get; }
 
     /// <summary>Writes a record and waits for its acknowledgement; see <see cref="Producer.ProduceAsync"/>.</summary>
-    public async ValueTask<ProduceReceipt> ProduceAsync(
+    public ValueTask<ProduceReceipt> ProduceAsync(
         TKey key,
         TValue value,
         int? partition = null,
         DateTimeOffset? timestamp = null,
         IReadOnlyList<RecordHeader>? headers = null,
-        CancellationToken cancellationToken = default)
-    {
-        if (_ordered.IsNeeded)
-        {
-            return await _ordered.ProduceAsync(new(key, value, partition, timestamp, headers), cancellationToken).ConfigureAwait(false);
-        }
-
-        using SerializedRecord bytes = SerializedRecord.Rent();
-        ProducerRecord record = Serialize(bytes, key, value, partition, timestamp, headers);
-        return await Untyped.ProduceAsync(Topic, record, cancellationToken).ConfigureAwait(false);
-    }
+        CancellationToken cancellationToken = default) =>
+        StartedWrite.Track(WriteAsync(new(key, value, partition, timestamp, headers), cancellationToken));
 
     /// <summary>Buffers a record; see <see cref="Producer.EnqueueAsync(string, ProducerRecord, CancellationToken)"/>.</summary>
     public ValueTask EnqueueAsync(
@@ -59,7 +50,7 @@ public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>, IAsyncDisp
     {
         if (_ordered.IsNeeded)
         {
-            return _ordered.EnqueueAsync(new(key, value, partition, timestamp, headers), cancellationToken);
+            return Untyped.Track(_ordered.EnqueueAsync(new(key, value, partition, timestamp, headers), cancellationToken));
         }
 
         SerializedRecord bytes = SerializedRecord.Rent();
@@ -67,9 +58,9 @@ public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>, IAsyncDisp
         try
         {
             ProducerRecord record = Serialize(bytes, key, value, partition, timestamp, headers);
-            ValueTask enqueued = Untyped.EnqueueAsync(Topic, record, cancellationToken);
+            ValueTask enqueued = Untyped.Enqueue(Topic, record, null, null, cancellationToken);
             isPending = !enqueued.IsCompleted;
-            return isPending ? FinishAsync(enqueued, bytes) : enqueued;
+            return Untyped.Track(isPending ? FinishAsync(enqueued, bytes) : enqueued);
         }
         finally
         {
@@ -96,6 +87,18 @@ public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>, IAsyncDisp
 
     /// <summary>As <see cref="DisposeAsync"/>, but blocks the thread.</summary>
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    private async ValueTask<ProduceReceipt> WriteAsync(OrderedSerialization<TKey, TValue>.Input input, CancellationToken cancellation)
+    {
+        if (_ordered.IsNeeded)
+        {
+            return await _ordered.ProduceAsync(input, cancellation).ConfigureAwait(false);
+        }
+
+        using SerializedRecord bytes = SerializedRecord.Rent();
+        ProducerRecord record = Serialize(bytes, input.Key, input.Value, input.Partition, input.Timestamp, input.Headers);
+        return await Untyped.Produce(Topic, record, cancellation).ConfigureAwait(false);
+    }
 
     private static async ValueTask FinishAsync(ValueTask enqueued, SerializedRecord bytes)
     {

@@ -15,6 +15,7 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
 {
     private readonly TableCalls _calls;
     private readonly KeyFinder _finder;
+    private readonly HandlerReads _inHandler;
     private readonly ISerde<TKey> _keys;
     private readonly TableCodec<TKey, TValue> _codec;
     private readonly TableReadOptions _options;
@@ -26,6 +27,7 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
         options.Validate();
         Topic = topic;
         _calls = client.TableCalls;
+        _inHandler = new HandlerReads(client, topic);
         _keys = keys;
         _codec = new TableCodec<TKey, TValue>(client.Calls, topic, keys, values);
         _options = options;
@@ -46,10 +48,10 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
     public async ValueTask<TableEntry<TKey, TValue>> GetAsync(
         TKey key, TableReadOptions? options = null, CancellationToken cancellationToken = default)
     {
-        TableReadOptions chosen = options ?? _options;
-        chosen.Validate();
+        TableReadOptions chosen = await _inHandler.BeginAsync(options ?? _options, cancellationToken).ConfigureAwait(false);
         byte[] bytes = await _codec.SerializeKeyAsync(key, cancellationToken).ConfigureAwait(false);
-        TableLookup found = await _finder.GetAsync(bytes, chosen, cancellationToken).ConfigureAwait(false);
+        TableLookup found = _inHandler.FindUncommitted(bytes)
+            ?? await _finder.GetAsync(bytes, chosen, cancellationToken).ConfigureAwait(false);
         return await _codec.ReadEntryAsync(key, found, cancellationToken).ConfigureAwait(false);
     }
 
@@ -62,19 +64,19 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
         IReadOnlyList<TKey> keys, TableReadOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(keys);
-        TableReadOptions chosen = options ?? _options;
-        chosen.Validate();
+        TableReadOptions chosen = await _inHandler.BeginAsync(options ?? _options, cancellationToken).ConfigureAwait(false);
         var bytes = new byte[keys.Count][];
         for (int i = 0; i < bytes.Length; i++)
         {
             bytes[i] = await _codec.SerializeKeyAsync(keys[i], cancellationToken).ConfigureAwait(false);
         }
 
+        TableLookup?[] uncommitted = [.. bytes.Select(_inHandler.FindUncommitted)];
         TableLookup[] responses = await _finder.GetManyAsync(bytes, chosen, cancellationToken).ConfigureAwait(false);
         var entries = new TableEntry<TKey, TValue>[responses.Length];
         for (int i = 0; i < entries.Length; i++)
         {
-            entries[i] = await _codec.ReadEntryAsync(keys[i], responses[i], cancellationToken).ConfigureAwait(false);
+            entries[i] = await _codec.ReadEntryAsync(keys[i], uncommitted[i] ?? responses[i], cancellationToken).ConfigureAwait(false);
         }
 
         return entries;
@@ -93,9 +95,9 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
         TableReadOptions? options = null,
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        TableReadOptions chosen = options ?? _options;
-        chosen.Validate();
-        await foreach (TableLookup response in _calls.ScanAsync(Topic, prefix, chosen, cancellationToken).ConfigureAwait(false))
+        TableReadOptions chosen = await _inHandler.BeginAsync(options ?? _options, cancellationToken).ConfigureAwait(false);
+        IAsyncEnumerable<TableLookup> stored = _calls.ScanAsync(Topic, prefix, chosen, cancellationToken);
+        await foreach (TableLookup response in _inHandler.WithUncommitted(stored, prefix).ConfigureAwait(false))
         {
             TKey key = await _codec.ReadKeyAsync(response, cancellationToken).ConfigureAwait(false);
             yield return await _codec.ReadEntryAsync(key, response, cancellationToken).ConfigureAwait(false);
@@ -113,7 +115,7 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
 
     /// <summary>Deletes a key by writing a tombstone; also where another stock partitioner has written the key.</summary>
     public ValueTask<ProduceReceipt> DeleteAsync(TKey key, CancellationToken cancellationToken = default) =>
-        DeleteEverywhereAsync(key, _codec.SerializeKeyAsync(key, cancellationToken).AsTask(), cancellationToken);
+        StartedWrite.Track(DeleteEverywhereAsync(key, _codec.SerializeKeyAsync(key, cancellationToken).AsTask(), cancellationToken));
 
     /// <summary>Flushes what was written.</summary>
     public ValueTask DisposeAsync() => _producer.IsValueCreated ? _producer.Value.DisposeAsync() : ValueTask.CompletedTask;

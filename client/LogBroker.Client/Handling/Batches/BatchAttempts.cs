@@ -58,14 +58,13 @@ internal sealed class BatchAttempts(
             return default;
         }
 
-        HandlerResults? collector = alone.CollectResults();
+        HandlerResults? collector = alone.CollectResults(work, records);
         (int count, EndedCall ended) = await call.TryAsync(records, work.Aborted).ConfigureAwait(false);
-        HandlerResult[]? results = collector?.Close();
         slots.Exit();
 
         AttemptFailure? failure = await ended.EndAttemptAsync(work.Aborted).ConfigureAwait(false);
         var batch = new ArraySegment<PendingRecord>(records, 0, count);
-        work.EndAttempt(batch, isDone: count > 0 && failure is null, results);
+        RecordAttempts.EndAttempt(work, batch, isDone: count > 0 && failure is null, collector);
         return (batch, failure);
     }
 

@@ -31,7 +31,7 @@ internal sealed class BatchCall<TKey, TValue>(
         }
 
         var span = ProcessSpan.StartBatch(calls, group, new ArraySegment<PendingRecord>(batch, 0, count));
-        EndedCall ended = await _invoker.CallAsync(records, either.Token, abort).ConfigureAwait(false);
+        EndedCall ended = await _invoker.CallAsync(records, early: null, either.Token, abort).ConfigureAwait(false);
         return (count, ended with { Span = span });
     }
 

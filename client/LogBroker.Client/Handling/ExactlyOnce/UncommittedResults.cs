@@ -11,6 +11,9 @@ internal sealed class UncommittedResults(PendingBudget budget)
 
     private readonly Lock _lock = new();
     private readonly SortedDictionary<long, HandlerResult[]> _byOffset = [];
+
+    /// <summary>The last write of each key, in the order of the commit. Null until a call reads a table.</summary>
+    private Dictionary<TableKey, (long Offset, HandlerResult Result)>? _latest;
     private long _reservedBytes;
     private bool _isClosed;
 
@@ -23,6 +26,28 @@ internal sealed class UncommittedResults(PendingBudget budget)
             // After a seek to an earlier offset, the same offset can be handled again.
             _byOffset[offset] = _byOffset.TryGetValue(offset, out HandlerResult[]? earlier) ? [.. earlier, .. results] : results;
             Reserve(BytesOf(results));
+            if (_latest is not null)
+            {
+                Index(offset, results);
+            }
+        }
+    }
+
+    /// <summary>Returns the last uncommitted write of a key, or null.</summary>
+    public HandlerResult? FindLatest(TableKey key)
+    {
+        lock (_lock)
+        {
+            if (_latest is null)
+            {
+                _latest = [];
+                foreach ((long offset, HandlerResult[] results) in _byOffset)
+                {
+                    Index(offset, results);
+                }
+            }
+
+            return _latest.GetValueOrDefault(key).Result;
         }
     }
 
@@ -57,6 +82,13 @@ internal sealed class UncommittedResults(PendingBudget budget)
             {
                 _byOffset.Remove(at);
                 Reserve(-BytesOf(results));
+                foreach (HandlerResult result in _latest is null ? [] : results)
+                {
+                    if (result.Key is { } key && _latest!.GetValueOrDefault(key).Offset == at)
+                    {
+                        _latest!.Remove(key);
+                    }
+                }
             }
         }
     }
@@ -72,6 +104,17 @@ internal sealed class UncommittedResults(PendingBudget budget)
     }
 
     private static long BytesOf(HandlerResult[] results) => results.Sum(static result => OverheadBytes + result.Record.Bytes);
+
+    private void Index(long offset, HandlerResult[] results)
+    {
+        foreach (HandlerResult result in results)
+        {
+            if (result.Key is { } key && _latest!.GetValueOrDefault(key).Offset <= offset)
+            {
+                _latest![key] = (offset, result);
+            }
+        }
+    }
 
     private void Reserve(long bytes)
     {

@@ -4,6 +4,7 @@ namespace LogBroker.Client;
 /// <remarks>
 /// <list type="bullet">
 /// <item>A scope's flush throws for the records that were enqueued through it.</item>
+/// <item>That of a service scope also throws for those of the current call, and for unreported failures without an owner.</item>
 /// <item>In a handler, the producer's flush throws for that call's records, and for unreported failures without an owner.</item>
 /// <item>
 /// Elsewhere it throws for the failures that were unreported when it began, and for those since its method's first unflushed record. That
@@ -119,15 +120,24 @@ internal sealed class FlushFailures
     private async Task FlushScopeAsync(FlushScope scope, Func<CancellationToken, Task> waitForRecords, CancellationToken cancellation)
     {
         long known;
+        long knownWithoutOwner;
         lock (_lock)
         {
             known = scope.Failures.Reported;
+            knownWithoutOwner = _withoutOwner.Reported;
         }
 
         await waitForRecords(cancellation).ConfigureAwait(false);
         lock (_lock)
         {
-            scope.ReportAfter(known, RunningCall).ThrowIfAny();
+            HandlerScope? call = RunningCall;
+            FailureSummary failures = scope.ReportAfter(known, call);
+            if (scope.ReplacesProducer)
+            {
+                failures += ReportRestOf(call) + _withoutOwner.ReportAfter(knownWithoutOwner);
+            }
+
+            failures.ThrowIfAny();
         }
     }
 
@@ -187,6 +197,19 @@ internal sealed class FlushFailures
         }
 
         return call.IsRunning ? ofCall.ReportAfter(known, call) : ofCall.Failures.ReportAfter(known);
+    }
+
+    /// <summary>Reports the failures of a running call that no scope has reported to it.</summary>
+    private FailureSummary ReportRestOf(HandlerScope? call)
+    {
+        if (call?.Find(this) is not { } ofCall)
+        {
+            return default;
+        }
+
+        FailureSummary rest = UnreportedIn(ofCall);
+        ofCall.ReportAfter(ofCall.Failures.Reported, call);
+        return rest;
     }
 
     private FailureSummary ReportScopes(long known)

@@ -9,6 +9,9 @@ internal sealed class FlushScope(FlushScope? parent)
 {
     public FlushScope? Parent => parent;
 
+    /// <summary>True if its flush also throws for what a flush of the producer would, except for the records of other scopes.</summary>
+    public bool ReplacesProducer { get; init; }
+
     public FailureCounter Failures { get; } = new();
 
     /// <summary>The failures since its last flush.</summary>

@@ -3,14 +3,16 @@ using System.Collections.Concurrent;
 namespace LogBroker.Client;
 
 /// <summary>
-/// One call of a handler, as the owner of the records that it enqueues on any producer. It counts those that are pending, and keeps their
-/// failures. Thread-safe.
+/// One call of a handler, as the owner of the records that it writes through any producer. It counts those that are pending, and keeps
+/// their failures. Thread-safe.
 /// </summary>
-internal sealed class HandlerScope
+/// <param name="earlierOutput">See <see cref="WaitForEarlierOutputAsync"/>; null if the key's earlier records are finished.</param>
+internal sealed class HandlerScope(Task<bool>? earlierOutput)
 {
     private static readonly AsyncLocal<HandlerScope?> OfFlow = new();
 
     private ConcurrentDictionary<FlushFailures, FlushScope>? _byProducer; // null until a record fails
+    private ConcurrentQueue<StartedWrite>? _failedWrites; // null until a task fails
     private TaskCompletionSource? _completed; // null unless the call ends with pending records
     private volatile bool _hasEnded;
 
@@ -26,7 +28,7 @@ internal sealed class HandlerScope
     public Task Completed => _completed?.Task ?? Task.CompletedTask;
 
     /// <summary>Begins a call in the calling async method, which must be the one that awaits the handler.</summary>
-    public static HandlerScope Begin() => OfFlow.Value = new HandlerScope();
+    public static HandlerScope Begin(Task<bool>? earlierOutput = null) => OfFlow.Value = new HandlerScope(earlierOutput);
 
     /// <summary>Counts a record in the running call, and returns that call. Null if the current code belongs to none.</summary>
     public static HandlerScope? AddPendingToCurrent()
@@ -67,6 +69,22 @@ internal sealed class HandlerScope
             RemovePending();
         }
     }
+
+    /// <summary>Waits until the output of the earlier calls of this call's key is acknowledged, so that a table read sees it.</summary>
+    /// <exception cref="OperationCanceledException">Some of it was refused, so this call will be repeated.</exception>
+    public async ValueTask WaitForEarlierOutputAsync(CancellationToken cancellation)
+    {
+        if (earlierOutput is not null && !await earlierOutput.WaitAsync(cancellation).ConfigureAwait(false) && IsRunning)
+        {
+            throw new OperationCanceledException("the output of an earlier record with this key was not written, so this call is repeated");
+        }
+    }
+
+    public void AddFailed(StartedWrite write) => LazyInitializer.EnsureInitialized(ref _failedWrites, static () => new()).Enqueue(write);
+
+    /// <summary>The failure of a record that the call has not learned of; null if there is none.</summary>
+    public Exception? FindFailure() => Unreported().ToException("the handler enqueued")
+        ?? Volatile.Read(ref _failedWrites)?.Select(static write => write.UnobservedFailure).FirstOrDefault(static e => e is not null);
 
     /// <summary>The failures that no flush in this call has reported.</summary>
     public FailureSummary Unreported()

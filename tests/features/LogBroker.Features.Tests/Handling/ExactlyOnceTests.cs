@@ -125,6 +125,22 @@ public sealed class ExactlyOnceTests(HandlerBroker broker)
     }
 
     [Fact]
+    public async Task A_write_that_was_not_awaited_belongs_to_the_transaction_or_fails_the_attempt()
+    {
+        (string from, string to) = (await broker.TopicAsync(1, "a", "bad"), await broker.TopicAsync(1));
+        var slow = new HangingSerializer();
+        await using Run run = Start(from, Once, (r, _) => Task.FromResult(r.Value == "bad"
+            ? broker.Producer.For<string, string>("missing").ProduceAsync("bad", "bad")
+            : broker.Producer.For(to, Serde.String, slow).ProduceAsync("a", "a")));
+        await Wait.UntilAsync(async () => await broker.Client.Topics.ListAsync().AnyAsync(topic => topic.Name == from + ".dead"));
+        slow.Result.SetResult(true);
+        await broker.UntilCommittedAsync(from, 2);
+
+        Assert.Single(await broker.ReadAsync(to, atLeast: 1));
+        Assert.Contains("missing", DeadLetter.From(Assert.Single(await broker.ReadAsync(from + ".dead", atLeast: 1)).Headers)!.Reason);
+    }
+
+    [Fact]
     public async Task A_task_that_outlives_its_handler_cannot_write()
     {
         (string from, string to) = (await broker.TopicAsync(1, "a"), await broker.TopicAsync(1));

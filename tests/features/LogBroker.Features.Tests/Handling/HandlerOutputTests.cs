@@ -1,11 +1,13 @@
 using System.Collections.Concurrent;
 using System.Text;
 using LogBroker.Client;
+using LogBroker.Client.Extensions;
+using Microsoft.Extensions.DependencyInjection;
 using static LogBroker.Features.Tests.Handling.RunningHandler;
 
 namespace LogBroker.Features.Tests.Handling;
 
-/// <summary>Handlers that enqueue records. They write to compacted topics, which refuse records without a key.</summary>
+/// <summary>Handlers that write records. They write to compacted topics, which refuse records without a key.</summary>
 [Collection(nameof(HandlerBroker))]
 public sealed class HandlerOutputTests(HandlerBroker broker)
 {
@@ -21,6 +23,14 @@ public sealed class HandlerOutputTests(HandlerBroker broker)
         None,
         Producer,
         Scope,
+        ServiceScope,
+    }
+
+    public enum Write
+    {
+        Enqueue,
+        Produce,
+        ProduceWithoutAwait,
     }
 
     public static TheoryData<Source> Sources => [.. Enum.GetValues<Source>()];
@@ -46,6 +56,39 @@ public sealed class HandlerOutputTests(HandlerBroker broker)
     }
 
     [Theory]
+    [InlineData(Source.Group, "typed")]
+    [InlineData(Source.Group, "bytes")]
+    [InlineData(Source.Group, "enqueue")]
+    [InlineData(Source.Group, "put")]
+    [InlineData(Source.Group, "delete")]
+    [InlineData(Source.Batches, "typed")]
+    [InlineData(Source.Queue, "typed")]
+    public async Task A_write_that_the_call_did_not_await_fails_its_attempt(Source source, string write)
+    {
+        string topic = await broker.TopicAsync(1, "a");
+        await using Producer<string?, string> output = await OutputAsync(broker, topic);
+        Table<string, string> missing = output.Untyped.OpenTable<string, string>("missing");
+        await using var handler = new Handler(broker, source, topic, Quick, value =>
+        {
+            _ = write switch
+            {
+                "typed" => output.ProduceAsync(null, value),
+                "bytes" => output.Untyped.ProduceAsync(output.Topic, new ProducerRecord([1])),
+                "enqueue" => output.Untyped.For<string, string>("missing").EnqueueAsync(value, value),
+                "put" => missing.PutAsync(value, value),
+                _ => (object)missing.DeleteAsync(value),
+            };
+            return Task.CompletedTask;
+        });
+        await handler.UntilFinishedAsync(1);
+
+        ConsumedRecord dead = Assert.Single(await broker.ReadAsync(topic + ".dead", atLeast: 1));
+        Assert.Equal(Quick.Attempts, DeadLetter.From(dead.Headers)!.Attempts);
+    }
+
+    [Theory]
+    [InlineData("await")]
+    [InlineData("block")]
     [InlineData("flush")]
     [InlineData("scope")]
     [InlineData("callback")]
@@ -60,6 +103,14 @@ public sealed class HandlerOutputTests(HandlerBroker broker)
             if (reporter == "callback")
             {
                 await shared.Untyped.EnqueueAsync(shared.Topic, new ProducerRecord(new byte[1]), (_, in _, e) => reported.Enqueue(e));
+                return;
+            }
+
+            if (reporter is "await" or "block")
+            {
+                reported.Enqueue(reporter == "await"
+                    ? await Xunit.Record.ExceptionAsync(async () => await shared.ProduceAsync(null, value))
+                    : Xunit.Record.Exception(() => shared.ProduceAsync(null, value).GetAwaiter().GetResult()));
                 return;
             }
 
@@ -81,7 +132,7 @@ public sealed class HandlerOutputTests(HandlerBroker broker)
     /// <summary>The output goes to a second broker, whose disk stands still. The first partition gets two records with one key.</summary>
     [Theory]
     [MemberData(nameof(Sources))]
-    public async Task Until_the_output_is_written_its_key_waits_and_the_slot_is_free(Source source)
+    public async Task Until_the_output_is_written_a_key_that_may_not_run_ahead_waits_and_the_slot_is_free(Source source)
     {
         await using var slow = new HandlerBroker();
         await slow.InitializeAsync();
@@ -90,7 +141,8 @@ public sealed class HandlerOutputTests(HandlerBroker broker)
         await output.ProduceAsync("first", "first");
         slow.Server.Nodes[0].PauseDisk();
         var calls = new ConcurrentQueue<string>();
-        await using var handler = new Handler(broker, source, topic, Quick with { Concurrency = 1 }, async value =>
+        FailurePolicy policy = source == Source.Group ? FailurePolicy.KeepTrying : FailurePolicy.DeadLetter;
+        await using var handler = new Handler(broker, source, topic, Quick with { Concurrency = 1, OnFailure = policy }, async value =>
         {
             await (value == "a1" ? output.EnqueueAsync(value, value) : default);
             calls.Enqueue(value);
@@ -142,39 +194,65 @@ public sealed class HandlerOutputTests(HandlerBroker broker)
     {
         const int Records = 120;
         var random = new Random(seed);
-        await using Producer<string?, string> shared = await OutputAsync(broker, await broker.TopicAsync(1));
+        string outputs = await broker.TopicAsync(1);
+        await (await OutputAsync(broker, outputs)).DisposeAsync();
+        await using ServiceProvider services = new ServiceCollection().AddLogBroker(settings => settings.Servers = broker.Server.Servers)
+            .AddLogBrokerProducer<string?, string>(outputs + "-out").BuildServiceProvider();
+        var shared = services.GetRequiredService<IProducer<string?, string>>();
         string[] NewValues(string name) =>
-            [.. Enumerable.Range(0, Records).Select(i => $"{(char)('a' + random.Next(20))}-{name}-{i}-{random.Next(8)}")];
+            [.. Enumerable.Range(0, Records).Select(i => $"{(char)('a' + random.Next(seed * seed))}-{name}-{i}-{random.Next(8)}")];
         Dictionary<string, string[]> values = Enum.GetNames<Source>().Append("request").ToDictionary(name => name, NewValues);
-        Dictionary<string, Flush> flushes = values.Values.SelectMany(all => all).ToDictionary(v => v, _ => (Flush)random.Next(3));
-        var calls = new ConcurrentDictionary<string, int>();
+        Dictionary<string, (Write Write, Flush Flush)> ways =
+            values.Values.SelectMany(all => all).ToDictionary(v => v, _ => ((Write)random.Next(3), (Flush)random.Next(4)));
+        var calls = new ConcurrentQueue<string>();
         static bool IsRefused(string value) => value.EndsWith('0');
-        async Task PublishAsync(string value, Flush flush)
+        async Task PublishAsync(string value, (Write Write, Flush Flush) way)
         {
-            calls.AddOrUpdate(value, 1, (_, count) => count + 1);
-            Producer<string?, string> output = flush == Flush.Scope ? shared.CreateFlushScope() : shared;
-            await Task.Run(async () => await output.EnqueueAsync(IsRefused(value) ? null : value, value));
-            await (flush == Flush.None ? Task.CompletedTask : output.FlushAsync());
+            calls.Enqueue(value);
+            await using AsyncServiceScope scope = services.CreateAsyncScope();
+            IProducer<string?, string> output = way.Flush switch
+            {
+                Flush.Scope => shared.CreateFlushScope(),
+                Flush.ServiceScope => scope.ServiceProvider.GetRequiredService<IProducer<string?, string>>(),
+                _ => shared,
+            };
+            string? key = IsRefused(value) ? null : value;
+            await Task.Run(() => way.Write switch
+            {
+                Write.Enqueue => output.EnqueueAsync(key, value).AsTask(),
+                Write.Produce => output.ProduceAsync(key, value).AsTask(),
+                _ => Task.FromResult(output.ProduceAsync(key, value)),
+            });
+            await (way.Flush == Flush.None ? Task.CompletedTask : output.FlushAsync());
         }
 
         async Task HandleAllAsync(Source source)
         {
             string[] input = values[source.ToString()];
             string topic = await broker.TopicAsync(3, input);
-            await using var handler = new Handler(broker, source, topic, Quick with { Attempts = 1 }, v => PublishAsync(v, flushes[v]));
+            await using var handler = new Handler(broker, source, topic, Quick with { Attempts = 1 }, v => PublishAsync(v, ways[v]));
             await handler.UntilFinishedAsync(Records);
             Assert.Equal(input.Where(IsRefused).Order(StringComparer.Ordinal), await ValuesAsync(topic + ".dead"));
-
-            // A batch fails with any of its records, and its other records are then handled again.
-            Assert.All(input, value => Assert.True(source == Source.Batches || calls[value] == 1, value));
         }
 
         Task handlers = Task.WhenAll(Enum.GetValues<Source>().Select(HandleAllAsync));
         await Parallel.ForEachAsync(values["request"], async (value, _) =>
-            Assert.Equal(IsRefused(value), await Xunit.Record.ExceptionAsync(() => PublishAsync(value, Flush.Scope)) is not null));
+        {
+            Flush flush = ways[value].Flush > Flush.Producer ? ways[value].Flush : Flush.ServiceScope;
+            Exception? failure = await Xunit.Record.ExceptionAsync(() => PublishAsync(value, (Write.Enqueue, flush)));
+            Assert.Equal(IsRefused(value), failure is not null);
+        });
         await handlers;
 
-        Assert.Equal(flushes.Keys.Where(value => !IsRefused(value)).Order(StringComparer.Ordinal), await ValuesAsync(shared.Topic));
+        Assert.Equal(ways.Keys.Where(value => !IsRefused(value)).Order(StringComparer.Ordinal), await ValuesAsync(shared.Topic));
+        Assert.All(values[nameof(Source.Queue)], value => Assert.Single(calls, value));
+
+        // In a group, only a refused record makes later ones of its key repeat, once, and their last calls are in order.
+        foreach (string[] ofKey in values[nameof(Source.Group)].GroupBy(value => value[0]).Select(key => key.ToArray()))
+        {
+            Assert.Equal(ofKey, calls.Where(ofKey.Contains).Reverse().Distinct().Reverse());
+            Assert.All(ofKey, (value, at) => Assert.InRange(calls.Count(value.Equals), 1, ofKey[..at].Any(IsRefused) ? 2 : 1));
+        }
     }
 
     private static async Task<Producer<string?, string>> OutputAsync(HandlerBroker at, string topic)

@@ -364,13 +364,12 @@ public sealed partial class SdkGuideTests : IAsyncLifetime
         });
         app.MapPost("/orders", async (Dictionary<string, Order> many, IProducer<string, Order> orders) =>
         {
-            IProducer<string, Order> request = orders.CreateFlushScope();
             foreach ((string id, Order order) in many)
             {
-                await request.EnqueueAsync(id, order);
+                await orders.EnqueueAsync(id, order);
             }
 
-            await request.FlushAsync();    // throws only for this request's orders
+            await orders.FlushAsync();    // throws for this request's orders, not for those of others
             return Results.Accepted();
         });
         app.MapPost("/import/pause", ([FromKeyedServices("import")] HandlerControl import) => import.Pause());

@@ -1,0 +1,24 @@
+namespace LogBroker.Client.Extensions;
+
+/// <summary>A registered producer of one topic. It keeps the serializers, which all service scopes share. Thread-safe.</summary>
+internal sealed class TopicProducer<TKey, TValue>
+{
+    private readonly ISerde<TKey> _keys;
+    private readonly ISerde<TValue> _values;
+    private readonly Producer<TKey, TValue> _shared;
+
+    public TopicProducer(ClusterServices root, string topic)
+    {
+        Producer producer = root.Producer;
+        _keys = root.SerdeOf<TKey>();
+        _values = root.SerdeOf<TValue>();
+        _shared = producer.For<TKey, TValue>(topic, _keys, _values);
+    }
+
+    /// <summary>The view for a service scope, or for the root provider.</summary>
+    public Producer<TKey, TValue> In(IServiceProvider provider)
+    {
+        Producer producer = ScopeProducers.Of(provider, _shared.Untyped);
+        return producer == _shared.Untyped ? _shared : producer.For<TKey, TValue>(_shared.Topic, _keys, _values);
+    }
+}
