@@ -52,7 +52,8 @@ public class SdkBenchmarks
     public async Task<long> Read()
     {
         long bytes = 0;
-        await foreach (ConsumedRecord record in _client!.ReadAsync(Topic, Position.Start, Position.AfterStart(Records)))
+        var options = new ReadOptions { ReuseBuffers = true };
+        await foreach (ConsumedRecord record in _client!.ReadAsync(Topic, Position.Start, Position.AfterStart(Records), options: options))
         {
             bytes += record.Value!.Value.Length;
         }

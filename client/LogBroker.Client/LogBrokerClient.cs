@@ -120,7 +120,7 @@ public sealed partial class LogBrokerClient : IAsyncDisposable, IDisposable
     /// <param name="partitions">The partitions to read; null for all. Without an end, that includes those that are added later.</param>
     /// <param name="options">Prefetching and limits.</param>
     /// <param name="cancellationToken">Stops the enumeration with <see cref="OperationCanceledException"/>.</param>
-    /// <returns>Records whose bytes are valid until the next <c>MoveNextAsync</c>; see <see cref="ConsumedRecord.Copy"/>.</returns>
+    /// <returns>Records whose bytes stay valid, unless <see cref="ReadOptions.ReuseBuffers"/> is set.</returns>
     /// <exception cref="LogBrokerException">While enumerating, when reading cannot continue.</exception>
     public IAsyncEnumerable<ConsumedRecord> ReadAsync(
         string topic,

@@ -115,7 +115,7 @@ internal sealed class TailReaders : IAsyncDisposable
         var pending = partitions.ToHashSet();
         await using LogBrokerClient client = _plan.Connect();
         await foreach (ReadEvent happened in client.ReadEventsAsync(
-            [_plan.Topic], _from, partitions: partitions, cancellationToken: _stop.Token))
+            [_plan.Topic], _from, until: null, partitions, new ReadOptions { ReuseBuffers = true }, _stop.Token))
         {
             if (happened.Kind == ReadEventKind.Record)
             {

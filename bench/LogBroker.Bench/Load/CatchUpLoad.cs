@@ -82,8 +82,9 @@ internal static class CatchUpLoad
         long bytes = 0;
         long firstTicks = 0;
         await using LogBrokerClient client = target.Connect();
+        var options = new ReadOptions { ReuseBuffers = target.Scenario.ReusesBuffers };
         await foreach (ConsumedRecord record in client.ReadAsync(
-            target.Topic, Position.Start, until: Position.End, partitions, cancellationToken: cancellationToken))
+            target.Topic, Position.Start, until: Position.End, partitions, options, cancellationToken))
         {
             if (records++ == 0)
             {

@@ -26,6 +26,7 @@ internal static class ClientScenarios
         Title = "One consumer reads 600 MB from the page cache",
         Kind = LoadKind.CatchUp,
         Consumers = 1,
+        ReusesBuffers = true,
         PreloadBytes = 600_000_000,
         Warmup = TimeSpan.Zero,
     };

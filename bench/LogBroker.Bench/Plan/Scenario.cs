@@ -97,6 +97,10 @@ public sealed record Scenario
     /// <summary>True runs the SDK and Confluent.Kafka against LogBroker, and nothing against Kafka.</summary>
     public bool ComparesClients { get; init; }
 
+    /// <summary>Only for <see cref="LoadKind.CatchUp"/>: true sets <c>ReadOptions.ReuseBuffers</c> in the SDK.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ReusesBuffers { get; init; }
+
     /// <summary>True encrypts the load's connections to a cluster. Those between its nodes stay in plaintext.</summary>
     public bool HasTls { get; init; }
 

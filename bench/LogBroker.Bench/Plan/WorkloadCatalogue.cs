@@ -60,7 +60,11 @@ public static class WorkloadCatalogue
             [Singles("W6-B", "One record at a time, waiting for each acknowledgement", 1)]),
         new("W7", "How well do many single records share an fsync?",
             "Group commit.", [Singles("W7-B-256", "256 callers, each waiting for its acknowledgement", 256)]),
-        new("W8", "How fast does a consumer catch up?", "From the start of four partitions.", [CatchUp()]),
+        new("W8", "How fast does a consumer catch up?", "From the start of four partitions, with and without the SDK's ReuseBuffers.",
+            [
+                CatchUp("W8-warm-1", "One consumer reads 2 GiB from the page cache, and reuses its buffers") with { ReusesBuffers = true },
+                CatchUp("W8-default-1", "One consumer reads 2 GiB from the page cache, and its records own their memory"),
+            ]),
         new("W10", "How much goes in with three replicas?",
             "Three nodes share this machine's cores and disk: every byte is written three times.", [Replicated()]),
 
@@ -131,7 +135,7 @@ public static class WorkloadCatalogue
         Linger = TimeSpan.Zero,
     };
 
-    private static Scenario CatchUp() => New("W8-warm-1", DurabilityClass.A, "One consumer reads 2 GiB from the page cache") with
+    private static Scenario CatchUp(string name, string title) => New(name, DurabilityClass.A, title) with
     {
         Kind = LoadKind.CatchUp,
         Partitions = 4,

@@ -74,7 +74,7 @@ internal sealed class TransactionsLoad(LoadTarget target)
     private async Task ReadAsync(CancellationToken stop)
     {
         await using LogBrokerClient client = target.Connect();
-        var options = new ReadOptions { Isolation = ReadIsolation.Committed };
+        var options = new ReadOptions { Isolation = ReadIsolation.Committed, ReuseBuffers = true };
         await foreach (ConsumedRecord record in client.ReadAsync(target.Topic, Position.Start, options: options, cancellationToken: stop))
         {
             _visible?.Record(ValueSource.IntendedTicks(record.Value!.Value.Span), Stopwatch.GetTimestamp());

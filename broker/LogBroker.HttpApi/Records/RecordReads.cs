@@ -17,6 +17,7 @@ internal static class RecordReads
         PartitionMaxBytes = PrefetchBytes / 4,
         UnreachableTimeout = ApiErrors.CallTimeout,
         FailOnTruncation = true,
+        ReuseBuffers = true,
         Filter = call.Api.Text("filter"),
     };
 

@@ -38,6 +38,7 @@ internal sealed class PartitionPager(ApiCall call, int partition, long from, lon
         PrefetchBytes = 256 * 1024,
         PartitionMaxBytes = 128 * 1024,
         UnreachableTimeout = TimeSpan.FromSeconds(10),
+        ReuseBuffers = true,
     };
 
     public int Partition => partition;

@@ -81,6 +81,7 @@ internal static class ConsumeCommand
             AllowFollowers = context.Arguments.GetValue(args.FromFollowers),
             Filter = FilterOption.Read(context.Arguments, args.Filter),
             Isolation = context.Arguments.GetValue(args.Isolation) == "uncommitted" ? ReadIsolation.Uncommitted : ReadIsolation.Committed,
+            ReuseBuffers = true,
         };
         string? session = context.Arguments.GetValue(args.SessionTimeout);
         if (group is null && session is not null)

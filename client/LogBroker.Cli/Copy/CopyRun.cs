@@ -13,6 +13,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     private const int PrefetchBytes = 16 * 1024 * 1024;
 
     private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(1);
+    private static readonly ReadOptions Reading = new() { PrefetchBytes = PrefetchBytes, ReuseBuffers = true };
 
     private readonly long _startedAt = context.Host.Time.GetTimestamp();
     private readonly CopyProgress _progress = new();
@@ -134,7 +135,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
         bool isFromFixed = plan.From == Position.Start || plan.From.Kind == PositionKind.Timestamp;
         ILookup<Position, int> partitions = _progress.ResumePoint().Offsets
             .ToLookup(p => isFromFixed && !plan.Offsets.ContainsKey(p.Partition) ? plan.From : Position.At(p.Offset), p => p.Partition);
-        var options = new ReadOptions { PrefetchBytes = Math.Max(64 * 1024, PrefetchBytes / Math.Max(1, partitions.Count)) };
+        ReadOptions options = Reading with { PrefetchBytes = Math.Max(64 * 1024, PrefetchBytes / Math.Max(1, partitions.Count)) };
         return partitions.Select(group => client.ReadEventsAsync([Topic], group.Key, plan.Until, [.. group], options, ct));
     }
 
@@ -171,8 +172,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
             _progress.AddPartition(partition, 0);
         }
 
-        var options = new ReadOptions { PrefetchBytes = PrefetchBytes };
-        IAsyncEnumerable<ReadEvent> reader = client.ReadEventsAsync([Topic], Position.Start, null, added, options, stop.Token);
+        IAsyncEnumerable<ReadEvent> reader = client.ReadEventsAsync([Topic], Position.Start, null, added, Reading, stop.Token);
         await Task.WhenAll(
             ObserveAsync(CopyAsync(reader, writer, stop.Token), stop),
             ObserveAsync(CopyNewPartitionsAsync(known + added.Length, writer, stop), stop));

@@ -13,6 +13,7 @@ internal sealed class QueuePeek(LogBrokerClient client, QueueDefinition queue, T
     private readonly ReadOptions _read = new()
     {
         Isolation = queue.ValueOf("share.isolation.level") == "read_committed" ? ReadIsolation.Committed : ReadIsolation.Uncommitted,
+        ReuseBuffers = true,
     };
 
     /// <summary>A line for a dead letter, with the position of the original record.</summary>

@@ -43,7 +43,7 @@ public sealed class Consumer : IAsyncDisposable
     /// <see cref="MarkDone"/> with them, or use <see cref="LogBrokerClient.HandleAsync"/>.
     /// </remarks>
     /// <param name="cancellationToken">Throws <see cref="OperationCanceledException"/>. Finished records count as processed.</param>
-    /// <returns>Records whose bytes are valid until the next <c>MoveNextAsync</c>; see <see cref="ConsumedRecord.Copy"/>.</returns>
+    /// <returns>Records whose bytes stay valid, unless <see cref="ReadOptions.ReuseBuffers"/> is set.</returns>
     /// <exception cref="PollIntervalExceededException">
     /// While enumerating: the next record was requested too late, and the consumer left the group.
     /// </exception>

@@ -53,9 +53,7 @@ public readonly struct ReadEvent
     /// <summary>The first missing offset of <see cref="ReadEventKind.Truncated"/> or <see cref="ReadEventKind.Gap"/>; else -1.</summary>
     public long PreviousOffset { get; }
 
-    /// <summary>
-    /// The record of a <see cref="ReadEventKind.Record"/> event. Its bytes are valid until the next <c>MoveNextAsync</c>.
-    /// </summary>
+    /// <summary>The record of a <see cref="ReadEventKind.Record"/> event.</summary>
     public ConsumedRecord Record { get; }
 
     internal static ReadEvent OfRecord(in ConsumedRecord record) =>

@@ -60,10 +60,11 @@ public sealed record ReadOptions
     public string? Filter { get; init; }
 
     /// <summary>
-    /// True (the default): the bytes of an untyped record are valid until the next one is requested; see <see cref="ConsumedRecord"/>.
-    /// False gives each fetch new memory, which is slower, and records stay valid. <see cref="CommitMode.WhenDone"/> implies false.
+    /// False (the default): each fetch gets new memory, so untyped records stay valid. True is faster, but their bytes are valid only until
+    /// the next record is requested; see <see cref="ConsumedRecord"/>. It has no effect on typed records, batches and handlers, or with
+    /// <see cref="CommitMode.WhenDone"/>.
     /// </summary>
-    public bool ReuseBuffers { get; init; } = true;
+    public bool ReuseBuffers { get; init; }
 
     /// <summary>
     /// Where single partitions start, for a reader that keeps its offsets itself. The others start at the read's own position. Default

@@ -5,9 +5,11 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// A record that was read. Its key, value and headers point into the reader's buffer and are valid until the next <c>MoveNextAsync</c>.
-/// Call <see cref="Copy"/> to keep them longer. Once the buffer is reused, these members throw
-/// <see cref="InvalidOperationException"/>. Memory that was taken from them earlier is only borrowed, and then shows other bytes.
+/// A record that was read. Its key, value and headers stay valid, and share their memory with the other records of the same fetch.
+/// <para>
+/// With <see cref="ReadOptions.ReuseBuffers"/> they are valid only until the next <c>MoveNextAsync</c>. Once the buffer is reused, these
+/// members throw <see cref="InvalidOperationException"/>, and memory that was taken from them earlier shows other bytes.
+/// </para>
 /// </summary>
 public readonly struct ConsumedRecord
 {
@@ -64,7 +66,7 @@ public readonly struct ConsumedRecord
         }
     }
 
-    /// <summary>Returns a copy of the record that owns its memory.</summary>
+    /// <summary>Returns a copy of the record with memory of its own, which does not keep the rest of its fetch alive.</summary>
     public ConsumedRecord Copy() => new(Topic, Partition, ValidRecord.Copy());
 
     internal RecordHeader[] CopyHeaders() =>
@@ -76,7 +78,7 @@ public readonly struct ConsumedRecord
 
     private static void ThrowReused(string topic, int partition, long offset) => throw new InvalidOperationException(
         $"the bytes of the record at offset {offset} of {topic}/{partition} are gone, because later records have reused their buffer; "
-        + "call Copy() before you request the next record, as in .Select(r => r.Copy()), or set ReadOptions.ReuseBuffers to false");
+        + "call Copy() before you request the next record, as in .Select(r => r.Copy()), or leave ReadOptions.ReuseBuffers unset");
 }
 
 /// <summary>Counts how often a reader has released its buffers, so that a record can tell that its bytes are gone.</summary>

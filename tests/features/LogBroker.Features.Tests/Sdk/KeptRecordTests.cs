@@ -11,7 +11,7 @@ public sealed class KeptRecordTests(HandlerBroker broker) : IClassFixture<Handle
     [Theory]
     [InlineData(Compression.None)]
     [InlineData(Compression.Lz4)]
-    public async Task A_retained_record_keeps_its_bytes_or_throws_an_error_that_suggests_a_fix(Compression compression)
+    public async Task A_kept_value_has_its_own_bytes_and_with_reused_buffers_a_kept_record_throws(Compression compression)
     {
         string topic = await broker.TopicAsync(1);
         await using (Producer producer = broker.Client.CreateProducer(new() { Compression = compression, BatchBytes = 16 * 1024 }))
@@ -25,17 +25,23 @@ public sealed class KeptRecordTests(HandlerBroker broker) : IClassFixture<Handle
         var small = new ReadOptions { PartitionMaxBytes = 32 * 1024, PrefetchBytes = 64 * 1024 };
         IAsyncEnumerable<ConsumedRecord> Read(ReadOptions options) =>
             broker.Client.ReadAsync(topic, Position.Start, Position.End, options: options);
+        ReadOptions reusing = small with { ReuseBuffers = true };
+        await using var member = broker.Client.CreateConsumer(new ConsumerOptions { GroupId = topic, Topics = [topic], Read = small });
         await using var parallel = broker.Client.CreateConsumer(
-            new ConsumerOptions { GroupId = topic, Topics = [topic], CommitMode = CommitMode.WhenDone, Read = small });
+            new ConsumerOptions { GroupId = topic + "-parallel", Topics = [topic], CommitMode = CommitMode.WhenDone, Read = reusing });
 
-        ConsumedRecord first = await Read(small).FirstAsync();
-        var unshared = await Read(small with { ReuseBuffers = false }).ToListAsync();
-        var consumed = await parallel.ConsumeAsync().Take(Count).ToListAsync();
-        var reused = await Read(small).ToListAsync();
+        IAsyncEnumerable<ConsumedRecord> ofEvents = broker.Client.ReadEventsAsync([topic], Position.Start, Position.End, options: small)
+            .Where(e => e.Kind == ReadEventKind.Record).Select(e => e.Record);
+        foreach (var records in new[] { Read(small), ofEvents, member.ConsumeAsync(), parallel.ConsumeAsync() })
+        {
+            List<ReadOnlyMemory<byte>> values = await records.Take(Count).Select(record => record.Value!.Value).ToListAsync();
+            Assert.Equal(Enumerable.Range(0, Count), values.Select(value => BitConverter.ToInt32(value.Span)));
+        }
+
+        ConsumedRecord first = await Read(reusing).FirstAsync();
+        var reused = await Read(reusing).ToListAsync();
 
         Assert.Equal(0, NumberOf(first));
-        Assert.Equal(Enumerable.Range(0, Count), unshared.Select(NumberOf));
-        Assert.Equal(Enumerable.Range(0, Count), consumed.Select(NumberOf));
         Assert.Equal(Count - 1, reused[^1].Offset);
         Assert.Contains("Copy()", Assert.Throws<InvalidOperationException>(() => NumberOf(reused[^1])).Message);
         Assert.Throws<InvalidOperationException>(() => reused[0].Copy());
