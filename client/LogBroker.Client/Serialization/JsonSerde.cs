@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -16,6 +17,9 @@ internal sealed class JsonSerde<T>(JsonTypeInfo<T> typeInfo) : ISerde<T?>
     /// <summary>True if the contract would drop the properties that only the value's own type has. Interfaces are abstract too.</summary>
     private readonly bool _needsOwnType = typeof(T).IsAbstract && typeInfo is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null };
 
+    private readonly JsonTypeInfo<T> _declaredContract = (JsonTypeInfo<T>)EmptyContracts.Checked(typeInfo);
+    private readonly ConcurrentDictionary<Type, JsonTypeInfo> _ownContracts = new();
+
     public bool Serialize(T? value, IBufferWriter<byte> output)
     {
         if (value is null)
@@ -29,11 +33,11 @@ internal sealed class JsonSerde<T>(JsonTypeInfo<T> typeInfo) : ISerde<T?>
         {
             if (_needsOwnType && !KeySerialization.IsActive)
             {
-                JsonSerializer.Serialize(writer, value, ContractOf(value.GetType()));
+                JsonSerializer.Serialize(writer, value, _ownContracts.GetOrAdd(value.GetType(), ContractOf, typeInfo.Options));
             }
             else
             {
-                JsonSerializer.Serialize(writer, value, typeInfo);
+                JsonSerializer.Serialize(writer, value, _declaredContract);
             }
 
             writer.Flush();
@@ -65,8 +69,8 @@ internal sealed class JsonSerde<T>(JsonTypeInfo<T> typeInfo) : ISerde<T?>
         MaxDepth = options.MaxDepth == 0 ? DefaultDepthMax : options.MaxDepth,
     });
 
-    private JsonTypeInfo ContractOf(Type own) => typeInfo.Options.TryGetTypeInfo(own, out JsonTypeInfo? contract)
-        ? contract
+    private static JsonTypeInfo ContractOf(Type own, JsonSerializerOptions options) => options.TryGetTypeInfo(own, out var contract)
+        ? EmptyContracts.Checked(contract)
         : throw new NotSupportedException(
             $"JSON for {own} is not known, and writing it as {typeof(T).Name} would drop its properties; "
             + $"add [JsonSerializable(typeof({own.Name}))] to the JsonSerializerContext");

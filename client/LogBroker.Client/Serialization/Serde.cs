@@ -30,12 +30,14 @@ public static class Serde
     public static ISerde<Nothing> Null { get; } = new NullSerde();
 
     /// <summary>JSON through the source generator, which makes it trim- and AOT-clean. A null reference is a null value.</summary>
+    /// <exception cref="NotSupportedException">JSON would drop all data of the type or of a part, such as a tuple.</exception>
     public static ISerde<T?> Json<T>(JsonTypeInfo<T> typeInfo) => new JsonSerde<T>(typeInfo);
 
     /// <summary>JSON by reflection. A null reference is a null value: where there are tombstones, make the type nullable.</summary>
     /// <param name="options">
     /// Null for those of ASP.NET Core: names are written in camel case and read in any case. In addition, <c>$type</c> need not be first.
     /// </param>
+    /// <exception cref="NotSupportedException">JSON would drop all data of the type or of a part, such as a tuple.</exception>
     [RequiresUnreferencedCode(NeedsReflection)]
     [RequiresDynamicCode(NeedsReflection)]
     public static ISerde<T> Json<T>(JsonSerializerOptions? options = null)
