@@ -61,7 +61,8 @@ internal static class CliApp
         try
         {
             context = new CommandContext(host, parsed, tree.Globals);
-            return await run(context, ct);
+            ExitCode exit = await run(context, ct);
+            return exit == ExitCode.Ok && context.HasMissedRecords ? ExitCode.Partial : exit;
         }
         catch (CliException e)
         {

@@ -79,6 +79,7 @@ internal static class SettingsBinding
         [nameof(ReadOptions.Isolation)] = static (ref o, e) => o = o with { Isolation = SettingValue.Choice<ReadIsolation>(e) },
         [nameof(ReadOptions.InflatedBytesMax)] = static (ref o, e) => o = o with { InflatedBytesMax = SettingValue.Number<int>(e) },
         [nameof(ReadOptions.UnreachableTimeout)] = static (ref o, e) => o = o with { UnreachableTimeout = SettingValue.Time(e) },
+        [nameof(ReadOptions.AllowGaps)] = static (ref o, e) => o = o with { AllowGaps = SettingValue.Bool(e) },
         [nameof(ReadOptions.FailOnTruncation)] = static (ref o, e) => o = o with { FailOnTruncation = SettingValue.Bool(e) },
         [nameof(ReadOptions.ReuseBuffers)] = static (ref o, e) => o = o with { ReuseBuffers = SettingValue.Bool(e) },
         [nameof(ReadOptions.Filter)] = static (ref o, e) => o = o with { Filter = e.Value },

@@ -93,6 +93,9 @@ public sealed partial class LogBrokerClient
     /// <param name="valueDeserializer">Null for the default of <see cref="Serde"/>.</param>
     /// <param name="cancellationToken">Stops it early. The next replay resumes there.</param>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    /// <exception cref="RecordsDeletedException">
+    /// Records of the dead-letter topic were deleted after an earlier replay, or during this one. All others are replayed.
+    /// </exception>
     /// <exception cref="LogBrokerException">The cluster is unavailable, or rejects a request. The call is safe to repeat.</exception>
     public Task<ReplayResult> ReplayDeadLettersAsync<TKey, TValue>(
         string topic,
@@ -146,7 +149,15 @@ public sealed partial class LogBrokerClient
     /// <param name="cancellationToken">Ends the read.</param>
     public IAsyncEnumerable<ConsumedRecord> ReadDeadLettersAsync(
         string topic, string group, string? deadLetterTopic = null, CancellationToken cancellationToken = default) =>
-        new DeadLetterReplay(this, topic, group, new HandlerOptions { DeadLetterTopic = deadLetterTopic }).ReadAsync(cancellationToken);
+        ReadDeadLettersAsync(topic, group, deadLetterTopic, includeGaps: false, cancellationToken);
+
+    /// <summary>
+    /// Like the other overload. With <paramref name="includeGaps"/> it also returns the dead letters that stand for deleted records, until
+    /// a replay has skipped them; see <see cref="DeadLetter.DeletedUntil"/>.
+    /// </summary>
+    public IAsyncEnumerable<ConsumedRecord> ReadDeadLettersAsync(
+        string topic, string group, string? deadLetterTopic, bool includeGaps, CancellationToken cancellationToken = default) =>
+        new DeadLetterReplay(this, topic, group, new() { DeadLetterTopic = deadLetterTopic }).ReadAsync(includeGaps, cancellationToken);
 
     private (DeadLetterReplay Replay, IHandlerCall Call) PrepareReplay<TKey, TValue>(
         string topic, string group, Func<Record<TKey, TValue>, CancellationToken, Task> handler, HandlerOptions? options,

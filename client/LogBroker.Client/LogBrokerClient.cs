@@ -121,6 +121,7 @@ public sealed partial class LogBrokerClient : IAsyncDisposable, IDisposable
     /// <param name="options">Prefetching and limits.</param>
     /// <param name="cancellationToken">Stops the enumeration with <see cref="OperationCanceledException"/>.</param>
     /// <returns>Records whose bytes stay valid, unless <see cref="ReadOptions.ReuseBuffers"/> is set.</returns>
+    /// <exception cref="RecordsDeletedException">While enumerating, when records were deleted before they were read.</exception>
     /// <exception cref="LogBrokerException">While enumerating, when reading cannot continue.</exception>
     public IAsyncEnumerable<ConsumedRecord> ReadAsync(
         string topic,

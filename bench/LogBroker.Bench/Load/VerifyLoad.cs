@@ -15,7 +15,7 @@ internal static class VerifyLoad
         ulong checksum = 0;
         await using LogBrokerClient client = target.Connect();
         await foreach (ConsumedRecord record in client.ReadAsync(
-            target.Topic, Position.Start, until: Position.End, options: new() { ReuseBuffers = true }, cancellationToken: cancellationToken))
+            target.Topic, Position.Start, until: Position.End, partitions: null, new() { ReuseBuffers = true }, cancellationToken))
         {
             records++;
             checksum += ValueChecksum.Of(record.Value!.Value.Span);

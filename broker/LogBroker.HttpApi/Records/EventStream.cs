@@ -114,6 +114,7 @@ internal sealed class EventStream(HttpCall call, RecordOutput output, EventId po
     /// <summary>The response begins with the reader's first event, so that a denial or a deleted offset gets its status.</summary>
     private async ValueTask AddAsync(ReadEvent read)
     {
+        RecordReads.ThrowIfTruncated(read);
         if (output.IsEmpty && !call.Context.Response.HasStarted)
         {
             position.EndEvent(output.Buffer);

@@ -16,10 +16,18 @@ internal static class RecordReads
         FetchMaxBytes = PrefetchBytes,
         PartitionMaxBytes = PrefetchBytes / 4,
         UnreachableTimeout = ApiErrors.CallTimeout,
-        FailOnTruncation = true,
         ReuseBuffers = true,
         Filter = call.Api.Text("filter"),
     };
+
+    /// <summary>A response fails rather than skip deleted records.</summary>
+    public static void ThrowIfTruncated(in ReadEvent read)
+    {
+        if (read.Kind == ReadEventKind.Truncated)
+        {
+            throw RecordsDeletedException.OfRead(new(read.Topic, read.Partition), read.PreviousOffset, read.Offset);
+        }
+    }
 
     public static async Task ReadAsync(HttpCall call)
     {
@@ -36,6 +44,7 @@ internal static class RecordReads
         await foreach (ReadEvent read in
             call.Client.ReadEventsAsync([call.Topic], from, until, call.Partitions, OptionsOf(call), call.Cancellation))
         {
+            ThrowIfTruncated(read);
             if (read.Kind == ReadEventKind.Record)
             {
                 await output.AddAsync(ShownRecord.Of(read.Record));

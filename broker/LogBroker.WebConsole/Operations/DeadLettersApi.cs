@@ -31,7 +31,8 @@ internal static class DeadLettersApi
             bool isCutShort = false;
             try
             {
-                await foreach (ConsumedRecord dead in call.Client.ReadDeadLettersAsync(topic, group, null, scan.Token).Take(LettersMax + 1))
+                await foreach (ConsumedRecord dead in
+                    call.Client.ReadDeadLettersAsync(topic, group, null, includeGaps: true, scan.Token).Take(LettersMax + 1))
                 {
                     letters.Add(new { Origin = DeadLetter.From(dead.Headers)! with { Details = "" }, Record = await rows.OfAsync(dead) });
                 }

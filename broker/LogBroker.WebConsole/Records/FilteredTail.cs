@@ -64,6 +64,10 @@ internal static class FilteredTail
             {
                 unsearched = resume.Sum(until => Math.Max(0, until.Value - query.FromOffsets[until.Key]));
             }
+            else if (found.Progress.IsFinished)
+            {
+                unsearched = found.Progress.RecordsDeleted;
+            }
         }
 
         matches.Reverse();

@@ -41,8 +41,8 @@ internal static class LiveTail
 
             while (online.Length > 0)
             {
-                var records = call.Client.ReadAsync(call.Topic, from, until: null, online, PartitionPager.Options, abort.Token);
-                await SendUntilBusyAsync(call, records, next);
+                var events = call.Client.ReadEventsAsync([call.Topic], from, until: null, online, PartitionPager.Options, abort.Token);
+                await SendUntilBusyAsync(call, events, next);
                 await Task.Delay(Period, call.Time, abort.Token);
             }
         }
@@ -52,15 +52,28 @@ internal static class LiveTail
         }
     }
 
-    private static async Task SendUntilBusyAsync(ApiCall call, IAsyncEnumerable<ConsumedRecord> tail, Dictionary<int, long> next)
+    private static async Task SendUntilBusyAsync(ApiCall call, IAsyncEnumerable<ReadEvent> tail, Dictionary<int, long> next)
     {
         long startedAt = call.Time.GetTimestamp();
         int records = 0;
         long bytes = 0;
         var rows = new RecordRows(call);
-        var resumed = new HashSet<int>(); // only a partition's first gap is skipped records; later ones are transaction markers or aborts
-        await foreach (ConsumedRecord record in tail)
+
+        // Records were skipped only before a partition's first one, and where they were deleted. Other gaps are markers or aborts.
+        var resumed = new HashSet<int>();
+        await foreach (ReadEvent read in tail)
         {
+            if (read.Kind == ReadEventKind.Truncated)
+            {
+                resumed.Remove(read.Partition);
+            }
+
+            if (read.Kind != ReadEventKind.Record)
+            {
+                continue;
+            }
+
+            ConsumedRecord record = read.Record;
             long expected = next.GetValueOrDefault(record.Partition, record.Offset);
             if (record.Offset < expected)
             {

@@ -24,7 +24,8 @@ internal static class RecordPage
         Dictionary<int, long>? cursor = (await call.Exchange.ReadAsync<Continuation>(Continuation.BytesMax)).Cursor;
         Position? from = call.PositionOf("from");
         (int[] online, PartitionDescription[] offline) = await PartitionsAsync(call);
-        Dictionary<int, long> starts = await OffsetsAsync(call, Position.Start, online);
+        IReadOnlyList<ListedOffset> logStarts = await ListAsync(call, Position.Start, online);
+        Dictionary<int, long> starts = logStarts.ToDictionary(o => o.Partition, o => o.Offset);
         Dictionary<int, long> ends = await OffsetsAsync(call, Position.End, online);
         cursor ??= from switch
         {
@@ -32,6 +33,11 @@ internal static class RecordPage
             { Kind: PositionKind.Offset, Value: var offset } => online.ToDictionary(p => p, _ => offset),
             { } position => await OffsetsAsync(call, position, online),
         };
+
+        // Only a page that reads forwards can begin after deleted records.
+        long deleted = from is null
+            ? 0
+            : logStarts.Sum(start => start.Gaps.RecordsBetween(cursor.GetValueOrDefault(start.Partition, start.Offset), start.Offset));
         PartitionPager[] pagers =
         [
             .. online.Where(cursor.ContainsKey).Select(p => new PartitionPager(
@@ -45,6 +51,7 @@ internal static class RecordPage
             decoded.Layout,
             Cursor = pagers.Any(pager => pager.HasMore) ? pagers.ToDictionary(pager => pager.Partition, pager => pager.Cursor) : null,
             Ends = ends,
+            Deleted = deleted,
             Offline = offline.Select(p => new { p.Partition, p.State }),
         };
     }
@@ -64,9 +71,10 @@ internal static class RecordPage
     private static bool IsOnline(PartitionDescription partition) => partition.State == PartitionState.Online;
 
     private static async Task<Dictionary<int, long>> OffsetsAsync(ApiCall call, Position position, int[] partitions) =>
-        partitions.Length == 0 ? []
-        : (await call.Client.ListOffsetsAsync(call.Topic, position, partitions, call.Cancellation))
-            .ToDictionary(o => o.Partition, o => o.Offset);
+        (await ListAsync(call, position, partitions)).ToDictionary(o => o.Partition, o => o.Offset);
+
+    private static async Task<IReadOnlyList<ListedOffset>> ListAsync(ApiCall call, Position position, int[] partitions) =>
+        partitions.Length == 0 ? [] : await call.Client.ListOffsetsAsync(call.Topic, position, partitions, call.Cancellation);
 
     private static async Task<List<RecordRow>> MergeAsync(
         PartitionPager[] pagers, RecordRows decoded, bool isBackward, CancellationToken cancellation)

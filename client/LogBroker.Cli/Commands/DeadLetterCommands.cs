@@ -33,10 +33,15 @@ internal static class DeadLetterCommands
                 Source source = await args.ReadAsync(context, client, ct);
                 long count = 0;
                 context.Output.BeginList("deadLetters");
-                await foreach (ConsumedRecord record in client.ReadDeadLettersAsync(source.Topic, source.Group, source.DeadLetterTopic, ct))
+                await foreach (ConsumedRecord record in
+                    client.ReadDeadLettersAsync(source.Topic, source.Group, source.DeadLetterTopic, includeGaps: true, ct))
                 {
-                    context.Output.Item(Describe(DeadLetter.From(record.Headers)!, record.TimestampMs));
-                    count++;
+                    DeadLetter letter = DeadLetter.From(record.Headers)!;
+                    context.Output.Item(Describe(letter, record.TimestampMs));
+                    if (letter.DeletedUntil is null)
+                    {
+                        count++;
+                    }
                 }
 
                 context.Output.EndList();
@@ -78,7 +83,14 @@ internal static class DeadLetterCommands
                 {
                     string request = $"write the dead letters of group {source.Group} to stdout, and mark them as replayed?";
                     await context.ConfirmAsync(context.Arguments.GetValue(change.Yes), request, ct);
-                    await ReplayAsync(client, source, sink, ct);
+                    try
+                    {
+                        await ReplayAsync(client, source, sink, ct);
+                    }
+                    catch (RecordsDeletedException gap)
+                    {
+                        context.ReportGap(gap.Topic!, gap.Partition!.Value, gap.FirstOffset, gap.NextOffset);
+                    }
                 }
 
                 sink.Complete();

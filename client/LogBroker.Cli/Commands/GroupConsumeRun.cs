@@ -23,7 +23,7 @@ internal sealed class GroupConsumeRun(
         {
             try
             {
-                await ReadAsync(client, consumer, stop);
+                await ReadPastGapsAsync(client, consumer, stop);
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
@@ -62,6 +62,22 @@ internal sealed class GroupConsumeRun(
         catch (LogBrokerException e) when (e is not ServerUnreachableException)
         {
             // A broker responded, and the error may be transient. The consumer handles it when it joins the group.
+        }
+    }
+
+    private async Task ReadPastGapsAsync(LogBrokerClient client, Consumer consumer, CancellationTokenSource stop)
+    {
+        while (true)
+        {
+            try
+            {
+                await ReadAsync(client, consumer, stop);
+                return;
+            }
+            catch (RecordsDeletedException gap)
+            {
+                context.ReportGap(gap.Topic!, gap.Partition!.Value, gap.FirstOffset, gap.NextOffset);
+            }
         }
     }
 

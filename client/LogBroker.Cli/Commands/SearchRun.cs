@@ -70,7 +70,7 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
         line?.Dispose();
         sink?.Complete();
         WriteSummary(Progress, context.Host.Time.GetElapsedTime(begin));
-        return ExitCode.Ok;
+        return Progress.HasGap ? ExitCode.Partial : ExitCode.Ok;
     }
 
     private static string Matches(long count) => $"{HumanSize.Count(count)} {(count == 1 ? "match" : "matches")}";
@@ -147,9 +147,9 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
 
     private void WriteSummary(SearchProgress progress, TimeSpan elapsed)
     {
-        if (progress.RecordsDeleted > 0)
+        if (progress.HasGap)
         {
-            context.Info($"warning: {HumanSize.Counted(progress.RecordsDeleted, "record")} had been deleted before they were searched");
+            context.Error($"{HumanSize.Counted(progress.RecordsDeleted, "record")} had been deleted before they were searched", hint: null);
         }
 
         context.Info(

@@ -82,14 +82,6 @@ internal sealed class ConsumeRun(
         return next.Count >= partitionCount ? pairs : $"{pairs},{others}";
     }
 
-    /// <summary>The warning for <see cref="ReadEventKind.Truncated"/>.</summary>
-    internal static string DeletedWarning(in ReadEvent readEvent) =>
-        DeletedWarning(readEvent.Topic, readEvent.Partition, readEvent.PreviousOffset, readEvent.Offset);
-
-    /// <summary>The warning that the records from a reader's next offset up to the log start offset were deleted.</summary>
-    internal static string DeletedWarning(string topic, int partition, long next, long start) =>
-        $"warning: {topic} partition {partition}: offsets {next} to {start - 1} were deleted before they were read";
-
     private async Task CheckTopicsAsync(LogBrokerClient client, CancellationToken ct)
     {
         ClusterMetadata metadata = await client.Cluster.GetMetadataAsync(topics, ct);
@@ -223,7 +215,7 @@ internal sealed class ConsumeRun(
 
                 break;
             case ReadEventKind.Truncated:
-                context.Info(DeletedWarning(readEvent));
+                context.ReportGap(readEvent.Topic, readEvent.Partition, readEvent.PreviousOffset, readEvent.Offset);
                 _nextOffsets[(readEvent.Topic, readEvent.Partition)] = readEvent.Offset;
                 break;
             default:

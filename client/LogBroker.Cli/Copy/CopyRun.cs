@@ -13,7 +13,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     private const int PrefetchBytes = 16 * 1024 * 1024;
 
     private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(1);
-    private static readonly ReadOptions Reading = new() { PrefetchBytes = PrefetchBytes, ReuseBuffers = true };
+    private static readonly ReadOptions Reading = new() { PrefetchBytes = PrefetchBytes, ReuseBuffers = true, AllowGaps = true };
 
     private readonly long _startedAt = context.Host.Time.GetTimestamp();
     private readonly CopyProgress _progress = new();
@@ -73,12 +73,12 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
         {
             long first = plan.Offsets.GetValueOrDefault(partition, firsts[partition]);
             long end = ends[partition];
-            if (first < starts[partition])
+            if (source.Partitions[partition].Gaps.RecordsBetween(first, starts[partition]) > 0)
             {
-                context.Info(ConsumeRun.DeletedWarning(Topic, partition, first, starts[partition]));
-                first = starts[partition];
+                context.ReportGap(Topic, partition, first, starts[partition]);
             }
 
+            first = Math.Max(first, starts[partition]);
             _offsetsToCopy += first <= end ? end - first : throw CliException.Usage(
                 $"--from: {Topic}/{partition} ends at offset {end}, not at {first}", $"see: logbroker topic describe {Topic}");
             _progress.AddPartition(partition, first);
@@ -156,7 +156,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
             }
             else if (readEvent.Kind == ReadEventKind.Truncated)
             {
-                context.Info(ConsumeRun.DeletedWarning(readEvent));
+                context.ReportGap(Topic, readEvent.Partition, readEvent.PreviousOffset, readEvent.Offset);
             }
 
             _progress.Advance(readEvent.Partition, readEvent.Offset + (readEvent.Kind == ReadEventKind.Record ? 1 : 0));

@@ -164,6 +164,16 @@ internal sealed class CommandContext
         }
     }
 
+    /// <summary>True after <see cref="ReportGap"/>. The command then exits with <see cref="ExitCode.Partial"/> in place of 0.</summary>
+    public bool HasMissedRecords { get; private set; }
+
+    /// <summary>Reports, even if quiet, that the command goes on after records that were deleted unread.</summary>
+    public void ReportGap(string topic, int partition, long firstOffset, long nextOffset)
+    {
+        HasMissedRecords = true;
+        Error($"{topic} partition {partition}: offsets {firstOffset} to {nextOffset - 1} were deleted before they were read", hint: null);
+    }
+
     /// <summary>Writes a list, and in table format a note if it is empty.</summary>
     public void List(string name, OutputRecord[] records, string whenEmpty)
     {

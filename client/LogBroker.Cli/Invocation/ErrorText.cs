@@ -150,7 +150,8 @@ internal static class ErrorText
         ErrorCode.NodeHasReplicas => "preview the moves with --move --dry-run",
         ErrorCode.OutcomeUnknown when context.IsClusterCommand && failure.Topic is null => "the command is safe to repeat",
         ErrorCode.UnknownQueue => null, // the broker's message names the command
-        ErrorCode.OffsetOutOfRange when context.IsQueueCommand => "--partition chooses partitions; --to start and --to end fit all",
+        ErrorCode.OffsetOutOfRange when context.IsQueueCommand && failure is not RecordsDeletedException =>
+            "--partition chooses partitions; --to start and --to end fit all",
         ErrorCode.UnknownUser => "see: logbroker user list",
         ErrorCode.UnknownSubject => "see: logbroker schema list",
         ErrorCode.UnknownSchemaVersion => "see: logbroker schema versions SUBJECT",

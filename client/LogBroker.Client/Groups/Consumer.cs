@@ -47,6 +47,9 @@ public sealed class Consumer : IAsyncDisposable
     /// <exception cref="PollIntervalExceededException">
     /// While enumerating: the next record was requested too late, and the consumer left the group.
     /// </exception>
+    /// <exception cref="RecordsDeletedException">
+    /// While enumerating: records were deleted before the group got to them. The next enumeration continues after them.
+    /// </exception>
     /// <exception cref="LogBrokerException">While enumerating: reading failed, or the group rejects the member.</exception>
     /// <exception cref="InvalidOperationException">Another enumeration is not finished.</exception>
     public IAsyncEnumerable<ConsumedRecord> ConsumeAsync(CancellationToken cancellationToken = default) =>
@@ -198,7 +201,7 @@ public sealed class Consumer : IAsyncDisposable
             offset = listed[0].Offset;
         }
 
-        _core.Partitions.Seek(held, offset);
+        _core.Partitions.Seek(held, offset, isLookedUp: position.Kind != PositionKind.Offset);
     }
 
     /// <summary>

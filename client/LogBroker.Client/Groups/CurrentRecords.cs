@@ -46,6 +46,7 @@ internal sealed class CurrentRecords(Lock gate, OwnedCursors reading)
             }
 
             held.Unfinished?.Add(next - 1, timestampMs, leaderEpoch);
+            held.IsAtLookedUpStart = false;
             _record = held;
             _recordNext = next;
             _recordEpoch = leaderEpoch;
@@ -70,6 +71,7 @@ internal sealed class CurrentRecords(Lock gate, OwnedCursors reading)
             _previousEnd = isKnown ? end : null;
             end = (next, leaderEpoch);
             held.Unfinished?.Add(next - 1, timestampMs, leaderEpoch);
+            held.IsAtLookedUpStart = false;
             held.Position = next;
             cursor.Next = next;
             return true;
@@ -96,7 +98,7 @@ internal sealed class CurrentRecords(Lock gate, OwnedCursors reading)
             bool isFinished = finished.Contains(offset);
             if (isFinished)
             {
-                PassFiltered(cursor, offset + 1, leaderEpoch);
+                MovePast(cursor, offset + 1, leaderEpoch);
             }
 
             return isFinished;
@@ -104,10 +106,10 @@ internal sealed class CurrentRecords(Lock gate, OwnedCursors reading)
     }
 
     /// <summary>
-    /// Moves past records that did not match the filter. If the caller still has an earlier record of the partition, they count as
-    /// processed together with it.
+    /// Moves past offsets that the caller does not get: markers, and aborted, filtered or deleted records. If the caller still has an
+    /// earlier record of the partition, they count as processed together with it.
     /// </summary>
-    public void PassFiltered(PartitionCursor cursor, long next, int leaderEpoch)
+    public void MovePast(PartitionCursor cursor, long next, int leaderEpoch)
     {
         lock (gate)
         {
@@ -115,6 +117,12 @@ internal sealed class CurrentRecords(Lock gate, OwnedCursors reading)
             if (held.Cursor != cursor || next <= held.Position)
             {
                 return;
+            }
+
+            // Nothing was returned since the last commit, so no transaction has anything to repeat or to lose.
+            if (held.RewindTo == held.Position)
+            {
+                held.RewindTo = next;
             }
 
             held.Position = next;

@@ -23,6 +23,12 @@ internal sealed class HeldPartition(PartitionKey key)
     /// <summary>True once a start position is set, by a lookup or a seek.</summary>
     public bool IsStarted { get; set; }
 
+    /// <summary>
+    /// True from a start that the reader has looked up until its first record. Records that are deleted meanwhile are not missed, because a
+    /// later lookup would have passed them too.
+    /// </summary>
+    public bool IsAtLookedUpStart { get; set; }
+
     /// <summary>The next offset to return; -1 until it is known.</summary>
     public long Position { get; set; } = -1;
 

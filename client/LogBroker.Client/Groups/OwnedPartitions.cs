@@ -221,6 +221,7 @@ internal sealed class OwnedPartitions
             if (held.Position < 0)
             {
                 held.FinishedBefore = finished;
+                held.IsAtLookedUpStart = committed < 0;
                 held.Position = position;
                 held.Processed = position;
                 held.RewindTo = position;
@@ -231,7 +232,7 @@ internal sealed class OwnedPartitions
     }
 
     /// <summary>Moves the position. If the current record belongs to this partition, it is not marked as processed.</summary>
-    public void Seek(HeldPartition held, long position)
+    public void Seek(HeldPartition held, long position, bool isLookedUp = false)
     {
         lock (_lock)
         {
@@ -240,6 +241,7 @@ internal sealed class OwnedPartitions
             held.FinishedBefore = TracksUnfinished ? FinishedOffsets.None : null;
             held.HasChosenOffset = false;
             held.IsStarted = true;
+            held.IsAtLookedUpStart = isLookedUp;
             held.Position = position;
             held.Processed = position;
             held.RewindTo = position;
@@ -373,21 +375,29 @@ internal sealed class OwnedPartitions
         }
     }
 
-    /// <summary>Skips to an offset, because the records before it were deleted.</summary>
-    public void SkipTo(PartitionCursor cursor, long offset)
+    /// <summary>
+    /// Continues at the log start, and gives up the earlier records that are not committed, because they cannot be read again. Returns
+    /// the first offset that the application has not finished; null if the cursor was stopped or replaced.
+    /// </summary>
+    public long? SkipDeleted(PartitionCursor cursor, long logStart, bool commitsManually)
     {
         lock (_lock)
         {
             HeldPartition held = cursor.Held!;
-            if (held.Cursor == cursor && offset > held.Position)
+            if (held.Cursor != cursor)
             {
-                cursor.Next = offset;
-                held.Position = offset;
-                if (!Current.Has(held))
-                {
-                    held.Processed = offset;
-                }
+                return null;
             }
+
+            long firstUnfinished = commitsManually ? held.RewindTo : held.Committable.Offset;
+            held.Unfinished?.RemoveFrom(0);
+            Current.Drop(held);
+            cursor.Next = logStart;
+            held.Position = logStart;
+            held.Processed = logStart;
+            held.ProcessedEpoch = -1;
+            held.RewindTo = logStart;
+            return firstUnfinished;
         }
     }
 

@@ -18,6 +18,12 @@ internal sealed class RecordPump(ConsumerCore core)
     /// <summary>A failure that was taken from the queue and waits for the next poll.</summary>
     private PrefetchedItem? _deferredFailure;
 
+    /// <summary>Deleted records that were taken from the queue. No record is returned until <see cref="WaitAsync"/> reports them.</summary>
+    private PrefetchedItem? _unreportedGap;
+
+    /// <summary>Reports deleted records, and moves the cursor to the given log start. Set before the first poll.</summary>
+    public Func<PartitionCursor, long, CancellationToken, Task> ReportGapAsync { get; set; } = new ConsumerGaps(core).CommitAndThrowAsync;
+
     public ConsumedRecord Current => _iterator.Current;
 
     public int CurrentLeaderEpoch => _iterator.LeaderEpoch;
@@ -60,13 +66,30 @@ internal sealed class RecordPump(ConsumerCore core)
             }
         }
 
+        if (_unreportedGap is not null)
+        {
+            TryDeferFailure(forBatch);
+        }
+
         return false;
     }
 
     /// <summary>Waits until another attempt may succeed.</summary>
+    /// <exception cref="RecordsDeletedException">The last attempt has come to deleted records.</exception>
     public async ValueTask WaitAsync(CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
+        if (_unreportedGap is { Cursor: { } cursor, Offset: var logStart })
+        {
+            _unreportedGap = null;
+            if (cursor.Held!.Cursor == cursor)
+            {
+                await ReportGapAsync(cursor, logStart, cancellation).ConfigureAwait(false);
+            }
+
+            return;
+        }
+
         bool isOpen = await core.Fetcher.Items.WaitToReadAsync(cancellation).ConfigureAwait(false);
         ObjectDisposedException.ThrowIf(!isOpen, typeof(Consumer));
     }
@@ -147,12 +170,19 @@ internal sealed class RecordPump(ConsumerCore core)
                 if (isDelivered)
                 {
                     _iterator.Delivered++;
+
+                    // The record's commit includes them. Otherwise the group would seem to have missed them once they are deleted.
+                    if (_iterator.IsAtEndOfBatch && _iterator.FindMarkersAfterBatch() is (long next, int leaderEpoch))
+                    {
+                        current.MovePast(_iterator.Cursor, next, leaderEpoch);
+                    }
+
                     return true;
                 }
             }
-            else if (core.Fetcher.Options.HasFilter)
+            else
             {
-                core.Partitions.Current.PassFiltered(_iterator.Cursor, _iterator.NextOffset, _iterator.LeaderEpoch);
+                core.Partitions.Current.MovePast(_iterator.Cursor, _iterator.NextOffset, _iterator.LeaderEpoch);
             }
         }
         catch (LogBrokerException) when (_iterator.Cursor.Held!.Cursor != _iterator.Cursor)
@@ -218,7 +248,7 @@ internal sealed class RecordPump(ConsumerCore core)
 
     private bool TryTakePart(bool forBatch)
     {
-        while (!EndsBatch && TryTakeItem(out PrefetchedItem item, out CompletedFetch? suspended))
+        while (!EndsBatch && _unreportedGap is null && TryTakeItem(out PrefetchedItem item, out CompletedFetch? suspended))
         {
             if (suspended is not null)
             {
@@ -272,13 +302,30 @@ internal sealed class RecordPump(ConsumerCore core)
             {
                 core.Partitions.SetHighWatermark(held, item.Offset);
             }
-            else if (item.Kind == ReadEventKind.Truncated)
+            else if (item.Kind is ReadEventKind.Truncated or ReadEventKind.Gap)
             {
-                core.Partitions.SkipTo(item.Cursor, item.Offset);
+                OnLogStartAhead(item.Cursor, item);
             }
         }
 
         return false;
+    }
+
+    private void OnLogStartAhead(PartitionCursor cursor, in PrefetchedItem item)
+    {
+        bool missesRecords = item.Kind == ReadEventKind.Truncated && !cursor.Held!.IsAtLookedUpStart;
+        if (missesRecords && !core.Fetcher.Options.AllowGaps)
+        {
+            _unreportedGap = item;
+            return;
+        }
+
+        if (missesRecords)
+        {
+            LogEvents.ReadTruncated(core.Calls.Log, cursor.Topic, cursor.Partition, cursor.Next, item.Offset);
+        }
+
+        core.Partitions.Current.MovePast(cursor, item.Offset, leaderEpoch: -1);
     }
 
     private bool TryTakeItem(out PrefetchedItem item, out CompletedFetch? suspended)

@@ -34,10 +34,16 @@ public sealed record DeadLetter(
     /// <summary>The queue that wrote it; null if a group's handler did.</summary>
     public string? Queue { get; init; }
 
+    /// <summary>
+    /// Null, unless the dead letter stands for a gap: the records from <see cref="Offset"/> up to, but not including, this offset were
+    /// deleted before the group read them. Its value is then the reason, it has no timestamp, and replays skip it.
+    /// </summary>
+    public long? DeletedUntil { get; init; }
+
     /// <summary>The id of the original topic, if a queue wrote it.</summary>
     internal string? TopicId { get; init; }
 
-    /// <summary>False if a queue wrote it without the value of the original record.</summary>
+    /// <summary>False for a gap, and if a queue wrote it without the value of the original record.</summary>
     internal bool HasRecord { get; init; } = true;
 
     /// <summary>Parses a record's headers; returns null if the record is not a dead letter.</summary>
@@ -45,13 +51,25 @@ public sealed record DeadLetter(
     {
         ArgumentNullException.ThrowIfNull(headers);
         CultureInfo invariant = CultureInfo.InvariantCulture;
-        return Text("topic") is { Length: > 0 } topic
-            && int.TryParse(Text("partition"), invariant, out int partition)
-            && long.TryParse(Text("offset"), invariant, out long offset)
-            && DateTimeOffset.TryParse(Text("timestamp"), invariant, out DateTimeOffset time)
+        if (Text("topic") is not { Length: > 0 } topic
+            || !int.TryParse(Text("partition"), invariant, out int partition)
+            || !long.TryParse(Text("offset"), invariant, out long offset))
+        {
+            return null;
+        }
+
+        DeadLetter letter = new(topic, partition, offset, default, Text("group"), 0, Text("error-type"), Text("reason"), Text("details"));
+        if (long.TryParse(Text("deleted-until"), invariant, out long deletedUntil))
+        {
+            return letter with { DeletedUntil = deletedUntil, HasRecord = false };
+        }
+
+        return DateTimeOffset.TryParse(Text("timestamp"), invariant, out DateTimeOffset time)
             && int.TryParse(Text("attempts"), invariant, out int attempts)
-                ? new(topic, partition, offset, time, Text("group"), attempts, Text("error-type"), Text("reason"), Text("details"))
+                ? letter with
                 {
+                    Timestamp = time,
+                    Attempts = attempts,
                     Queue = Text("queue") is { Length: > 0 } queue ? queue : null,
                     TopicId = Text("topic-id") is { Length: > 0 } id ? id : null,
                     HasRecord = !headers.Any(static h => h.Key == Prefix + "omitted"),
@@ -73,6 +91,13 @@ public sealed record DeadLetter(
         Truncate(error.Message, 1_000),
         Truncate(error.ToString(), 8_000));
 
+    internal static DeadLetter OfGap(RecordsDeletedException gap, string group) =>
+        new(gap.Topic!, gap.Partition!.Value, gap.FirstOffset, default, group, 0, gap.GetType().ToString(), gap.Message, Details: "")
+        {
+            DeletedUntil = gap.NextOffset,
+            HasRecord = false,
+        };
+
     /// <summary>This failure, with the position and the group of an earlier dead letter of the same record.</summary>
     internal DeadLetter WithOriginOf(DeadLetter earlier) =>
         earlier with { Attempts = Attempts, ErrorType = ErrorType, Reason = Reason, Details = Details };
@@ -86,7 +111,11 @@ public sealed record DeadLetter(
             Header("topic", Topic),
             Header("partition", Partition.ToString(invariant)),
             Header("offset", Offset.ToString(invariant)),
-            Header("timestamp", Timestamp.ToString("O", invariant)),
+
+            // Without a timestamp, version 0.6.0 does not take a gap for a dead letter that it can replay.
+            DeletedUntil is { } until
+                ? Header("deleted-until", until.ToString(invariant))
+                : Header("timestamp", Timestamp.ToString("O", invariant)),
             Header("group", Group),
             Header("attempts", Attempts.ToString(invariant)),
             Header("error-type", ErrorType),

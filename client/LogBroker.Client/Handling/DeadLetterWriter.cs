@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using System.Text;
 using LogBroker.Protocol;
 
 namespace LogBroker.Client;
@@ -15,13 +16,22 @@ internal sealed class DeadLetterWriter(LogBrokerClient client) : IAsyncDisposabl
 
     /// <summary>Writes a dead letter, and completes when the broker has acknowledged it.</summary>
     /// <exception cref="LogBrokerException">The write failed, or its outcome is unknown.</exception>
-    public async Task WriteAsync(string topic, ConsumedRecord record, DeadLetter letter, CancellationToken cancellation)
+    public Task WriteAsync(string topic, ConsumedRecord record, DeadLetter letter, CancellationToken cancellation) =>
+        WriteAsync(topic, new ProducerRecord(record.Key, record.Value) { Headers = letter.AddTo(record.Headers) }, cancellation);
+
+    /// <summary>Writes the dead letter of a gap, with its reason as the value.</summary>
+    /// <exception cref="LogBrokerException">The write failed, or its outcome is unknown.</exception>
+    public Task WriteGapAsync(string topic, DeadLetter letter, CancellationToken cancellation) =>
+        WriteAsync(topic, new ProducerRecord(Encoding.UTF8.GetBytes(letter.Reason)) { Headers = letter.AddTo([]) }, cancellation);
+
+    public ValueTask DisposeAsync() => _producer.IsValueCreated ? _producer.Value.DisposeAsync() : ValueTask.CompletedTask;
+
+    private async Task WriteAsync(string topic, ProducerRecord dead, CancellationToken cancellation)
     {
         Lazy<Task> ensured = _topics.GetOrAdd(topic, name => new Lazy<Task>(() => EnsureAsync(name)));
         try
         {
             await ensured.Value.WaitAsync(cancellation).ConfigureAwait(false);
-            var dead = new ProducerRecord(record.Key, record.Value) { Headers = letter.AddTo(record.Headers) };
             await _producer.Value.ProduceAsync(topic, dead, cancellation).ConfigureAwait(false);
         }
         catch (LogBrokerException)
@@ -31,8 +41,6 @@ internal sealed class DeadLetterWriter(LogBrokerClient client) : IAsyncDisposabl
             throw;
         }
     }
-
-    public ValueTask DisposeAsync() => _producer.IsValueCreated ? _producer.Value.DisposeAsync() : ValueTask.CompletedTask;
 
     /// <summary>Creates the topic with the largest size limit that the broker allows: a dead letter exceeds its record.</summary>
     private async Task EnsureAsync(string topic)

@@ -22,7 +22,10 @@ public enum FailurePolicy
     /// <summary>It is written to the dead-letter topic. Then the next record of its key is handled.</summary>
     DeadLetter = 0,
 
-    /// <summary>It is retried until it succeeds. Later records of its key wait, and the committed offset does not pass it.</summary>
+    /// <summary>
+    /// It is retried until it succeeds. Later records of its key wait, and the committed offset does not pass it. Records that were deleted
+    /// unread end the handler with <see cref="RecordsDeletedException"/>.
+    /// </summary>
     KeepTrying = 1,
 }
 

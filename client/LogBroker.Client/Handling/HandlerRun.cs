@@ -48,6 +48,7 @@ internal sealed class HandlerRun
         Core.Committer.Transactions = options.ExactlyOnce ? new HandlerTransactions(client, consumer.GroupId, Fail) : null;
         Core.Partitions.KeepsFinished = !options.ExactlyOnce; // else a record is finished only by the commit of its results
         Core.Pump.Interleaved = new InterleavedParts(Core, _budget, slots);
+        Core.Pump.ReportGapAsync = new HandlerGaps(client, Core, options, _deadLetters, _attempts, WorkOf).ReportAsync;
     }
 
     /// <summary>The dead letters to handle when this is a replay; else null.</summary>
@@ -55,7 +56,7 @@ internal sealed class HandlerRun
 
     public RecordAttempts Attempts => _attempts;
 
-    private ConsumerCore Core => _consumer.Core;
+    public ConsumerCore Core => _consumer.Core;
 
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -110,8 +111,7 @@ internal sealed class HandlerRun
         }
     }
 
-    /// <summary>Makes a record pending. That must happen before the next poll, which would let its offset be committed.</summary>
-    private void Dispatch(HeldPartition held, in ConsumedRecord record, CancellationToken stop)
+    private PartitionWork WorkOf(HeldPartition held)
     {
         if (held.Work is not { } work)
         {
@@ -121,6 +121,14 @@ internal sealed class HandlerRun
                 _partitions.Add(work);
             }
         }
+
+        return work;
+    }
+
+    /// <summary>Makes a record pending. That must happen before the next poll, which would let its offset be committed.</summary>
+    private void Dispatch(HeldPartition held, in ConsumedRecord record, CancellationToken stop)
+    {
+        PartitionWork work = WorkOf(held);
 
         // A stop may have closed the partitions before this one was among them.
         if (stop.IsCancellationRequested || Replay?.EndsBefore(record) == true)

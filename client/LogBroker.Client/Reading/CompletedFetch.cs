@@ -55,6 +55,25 @@ internal sealed class CompletedFetch(int inflatedBytesMax)
     public static bool BeginsCompressed(ReadOnlySpan<byte> batches) =>
         RecordBatch.TryParse(batches, int.MaxValue, out RecordBatch batch) == BatchFault.None && batch.Codec != CompressionCodec.None;
 
+    /// <summary>
+    /// The end of the transaction markers and aborted batches that directly follow the current batch, and their leader epoch. Null if
+    /// there are none in this part.
+    /// </summary>
+    public (long NextOffset, int LeaderEpoch)? FindMarkersAfterBatch()
+    {
+        (long, int)? end = null;
+        ReadOnlySpan<byte> rest = _rest.Span;
+        while (RecordBatch.TryParse(rest, int.MaxValue, out RecordBatch batch) == BatchFault.None
+            && (batch.IsControl || batch.IsEmpty)
+            && batch.Check() == BatchFault.None)
+        {
+            end = (batch.NextOffset.Value, batch.LeaderEpoch.Value);
+            rest = rest[batch.TotalBytes..];
+        }
+
+        return end;
+    }
+
     /// <summary>Frees the decompressed batch, and with it the current record. The batch is read again if it has further records.</summary>
     public void ReleaseDecompressed()
     {

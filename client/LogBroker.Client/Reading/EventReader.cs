@@ -120,8 +120,7 @@ internal sealed class EventReader : IAsyncDisposable
         }
 
         var lookup = new OffsetFinder(_calls, _metadata) { Isolation = _plan.Options.Isolation };
-        IReadOnlyList<ListedOffset> from = await lookup.ListAsync(
-            [.. partitions.Select(p => (p, _plan.StartOf(p)))], _token).ConfigureAwait(false);
+        IReadOnlyList<ListedOffset> from = await new ReadStarts(_plan, lookup).FindAsync(partitions, _token).ConfigureAwait(false);
         IReadOnlyList<ListedOffset>? until = _plan.Until is { } end
             ? await lookup.ListAsync([.. partitions.Select(p => (p, UntilOnWire(end)))], _token).ConfigureAwait(false)
             : null;
@@ -130,6 +129,7 @@ internal sealed class EventReader : IAsyncDisposable
             {
                 TopicId = topics[p.Topic].TopicId,
                 LastFetchedEpoch = from[i].LeaderEpoch,
+                IsAtLookedUpStart = _plan.StartOf(p).Kind != PositionKind.Offset,
             })
             .ToList();
         _openPartitions = cursors.Count;
@@ -164,9 +164,8 @@ internal sealed class EventReader : IAsyncDisposable
         _kind = item.Kind;
         switch (item.Kind)
         {
-            case ReadEventKind.Truncated:
-                _previousOffset = _cursor!.Next;
-                _cursor.Next = item.Offset;
+            case ReadEventKind.Truncated or ReadEventKind.Gap:
+                SkipToLogStart(_cursor!, item);
                 break;
             case ReadEventKind.End:
                 _openPartitions--;
@@ -174,6 +173,24 @@ internal sealed class EventReader : IAsyncDisposable
         }
 
         return !_recordsOnly;
+    }
+
+    private void SkipToLogStart(PartitionCursor cursor, in PrefetchedItem item)
+    {
+        _previousOffset = cursor.Next;
+        cursor.Next = item.Offset;
+        if (item.Kind == ReadEventKind.Gap || cursor.IsAtLookedUpStart)
+        {
+            _kind = ReadEventKind.Gap;
+            return;
+        }
+
+        if (_recordsOnly && !_plan.Options.AllowGaps)
+        {
+            throw RecordsDeletedException.OfRead(cursor.Id, _previousOffset, item.Offset);
+        }
+
+        LogEvents.ReadTruncated(_calls.Log, cursor.Topic, cursor.Partition, _previousOffset, item.Offset);
     }
 
     private bool MoveToPart(FetchedPart part)
@@ -199,7 +216,7 @@ internal sealed class EventReader : IAsyncDisposable
             {
                 long end = Math.Min(_iterator.NextOffset, cursor.Until);
                 FinishPart();
-                return _plan.Options.HasFilter && end > cursor.Next && PassFiltered(end);
+                return end > cursor.Next && PassEndOfPart(end);
             }
         }
         while (!_window.Contains(_iterator.TimestampMs) && Skip(cursor));
@@ -213,8 +230,8 @@ internal sealed class EventReader : IAsyncDisposable
         return true;
     }
 
-    /// <summary>Moves past the records at the end of a part that did not match the filter. True if that is an event.</summary>
-    private bool PassFiltered(long end)
+    /// <summary>Moves past the markers, and aborted or filtered records, at the end of a part. True if that is an event.</summary>
+    private bool PassEndOfPart(long end)
     {
         _kind = ReadEventKind.Gap;
         _previousOffset = _cursor!.Next;
@@ -227,6 +244,7 @@ internal sealed class EventReader : IAsyncDisposable
     {
         _kind = ReadEventKind.Record;
         _cursor!.Next = _iterator.Offset + 1;
+        _cursor.IsAtLookedUpStart = false;
         _delivered++;
         return true;
     }

@@ -131,18 +131,18 @@ internal sealed class FetchedPartHandler(
             return null;
         }
 
-        if (start[0].Offset <= cursor.FetchOffset || options.FailOnTruncation || ResumeOffsetOf(error) is not null)
+        bool missesRecords = start[0].Gaps.RecordsBetween(cursor.FetchOffset, Math.Min(start[0].Offset, cursor.Until)) > 0;
+        if (start[0].Offset <= cursor.FetchOffset || (missesRecords && options.FailOnTruncation) || ResumeOffsetOf(error) is not null)
         {
             items.Fail(cursor, error);
             return null;
         }
 
-        LogEvents.ReadTruncated(calls.Log, cursor.Topic, cursor.Partition, cursor.FetchOffset, start[0].Offset);
         cursor.FetchOffset = start[0].Offset;
         cursor.LastFetchedEpoch = 0;
         cursor.IsCaughtUp = false;
         cursor.HadOutOfRangeError = false;
-        items.AddTruncated(cursor);
+        items.AddSkip(cursor, missesRecords ? ReadEventKind.Truncated : ReadEventKind.Gap);
         items.AddEndEvents(cursor, long.MaxValue);
         return null;
     }

@@ -26,6 +26,9 @@ internal sealed class PartitionCursor(TopicPartition partition, long from, long 
     /// <summary>The next offset to return.</summary>
     public long Next { get; set; } = from;
 
+    /// <summary>As <see cref="HeldPartition.IsAtLookedUpStart"/>, without a group. Belongs to the enumerating caller.</summary>
+    public bool IsAtLookedUpStart { get; set; }
+
     /// <summary>The next offset to fetch.</summary>
     public long FetchOffset { get; set; } = from;
 

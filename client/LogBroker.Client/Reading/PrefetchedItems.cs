@@ -44,9 +44,9 @@ internal sealed class PrefetchedItems(long prefetchBytes)
         _items.Writer.TryWrite(new PrefetchedItem(cursor, part, ReadEventKind.Record, 0, null));
     }
 
-    /// <summary>Queues the event that a partition continues at a later offset, because the records before it were deleted.</summary>
-    public void AddTruncated(PartitionCursor cursor) =>
-        _items.Writer.TryWrite(new PrefetchedItem(cursor, null, ReadEventKind.Truncated, cursor.FetchOffset, null));
+    /// <summary>Queues the event that a partition continues at a later offset, because its log starts there.</summary>
+    public void AddSkip(PartitionCursor cursor, ReadEventKind kind) =>
+        _items.Writer.TryWrite(new PrefetchedItem(cursor, null, kind, cursor.FetchOffset, null));
 
     /// <summary>Queues an End or CaughtUp event if the cursor has reached its range's end or the high watermark.</summary>
     public void AddEndEvents(PartitionCursor cursor, long highWatermark)

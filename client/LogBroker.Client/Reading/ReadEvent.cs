@@ -17,7 +17,8 @@ public enum ReadEventKind
 
     /// <summary>
     /// Offsets from <see cref="ReadEvent.PreviousOffset"/> up to, but not including, <see cref="ReadEvent.Offset"/> hold no records
-    /// for readers (control records, compacted away, or not matching <see cref="ReadOptions.Filter"/>).
+    /// for this reader: control records, compacted away, not matching <see cref="ReadOptions.Filter"/>, skipped by a restore, or deleted
+    /// before the first record of a read whose start is not an offset.
     /// </summary>
     Gap,
 

@@ -36,10 +36,15 @@ public sealed record ReadOptions
     public TimeSpan UnreachableTimeout { get; init; } = TimeSpan.FromMinutes(2);
 
     /// <summary>
-    /// True: reading fails with <see cref="ErrorCode.OffsetOutOfRange"/> when records were deleted before the reader got to them. False
-    /// (the default): it continues at the new start, with a warning in the log and an event <see cref="ReadEventKind.Truncated"/>. A read
-    /// that begins at a deleted offset always fails, and the error names the earliest offset. A consumer with <c>AutoOffsetReset.None</c>
-    /// always uses true.
+    /// True skips records that were deleted before the reader got to them, with a warning in the log. False (the default): a read or a
+    /// consumer throws <see cref="RecordsDeletedException"/>, and a handler writes a dead letter. <c>ReadEventsAsync</c> returns
+    /// <see cref="ReadEventKind.Truncated"/> either way, but needs true to begin at a deleted offset.
+    /// </summary>
+    public bool AllowGaps { get; init; }
+
+    /// <summary>
+    /// True: every reader stops at deleted records with <see cref="ErrorCode.OffsetOutOfRange"/>, and a group stays there until a seek or
+    /// a reset. It overrides <see cref="AllowGaps"/>. Default false; a consumer with <c>AutoOffsetReset.None</c> always uses true.
     /// </summary>
     public bool FailOnTruncation { get; init; }
 

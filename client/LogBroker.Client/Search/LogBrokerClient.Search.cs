@@ -15,6 +15,7 @@ public sealed partial class LogBrokerClient
     /// <returns>Records whose bytes stay valid. They share buffers, so <see cref="ConsumedRecord.Copy"/> them if you keep few.</returns>
     /// <exception cref="SearchSyntaxException">Immediately, if the query or a condition cannot be parsed.</exception>
     /// <exception cref="ArgumentException">Immediately, if the query exceeds a limit.</exception>
+    /// <exception cref="RecordsDeletedException">While enumerating; see <see cref="SearchProgress.HasGap"/>.</exception>
     /// <exception cref="LogBrokerException">
     /// While enumerating, when a partition cannot be searched.
     /// </exception>
@@ -23,21 +24,21 @@ public sealed partial class LogBrokerClient
     /// await foreach (ConsumedRecord match in client.SearchAsync("orders", query)) { … }
     /// </code></example>
     public IAsyncEnumerable<ConsumedRecord> SearchAsync(string topic, SearchQuery query, CancellationToken cancellationToken = default) =>
-        SearchEventsAsync(topic, query, cancellationToken).Where(static e => e.Match is not null).Select(static e => e.Match!.Value);
+        NewSearch(topic, query).RunAsync(failsOnGap: !query.AllowGaps, cancellationToken)
+            .Where(static e => e.Match is not null).Select(static e => e.Match!.Value);
 
-    /// <summary>Like <see cref="SearchAsync"/>, with progress events: one first, up to ten per second, and one last.</summary>
-    public IAsyncEnumerable<SearchEvent> SearchEventsAsync(string topic, SearchQuery query, CancellationToken cancellationToken = default)
-    {
-        Check.Topic(topic);
-        ArgumentNullException.ThrowIfNull(query);
-        query.Validate();
-        return new TopicSearch(_calls, Metadata, topic, query).RunAsync(cancellationToken);
-    }
+    /// <summary>
+    /// Like <see cref="SearchAsync"/>, with progress events: one first, up to ten per second, and one last. They report deleted records in
+    /// place of an exception.
+    /// </summary>
+    public IAsyncEnumerable<SearchEvent> SearchEventsAsync(
+        string topic, SearchQuery query, CancellationToken cancellationToken = default) =>
+        NewSearch(topic, query).RunAsync(failsOnGap: false, cancellationToken);
 
     /// <summary>
     /// Counts matches by their timestamps. The brokers count, and send no records. Yields the counts so far up to ten times per second;
-    /// the last ones are exact. Exceptions are those of <see cref="SearchAsync"/>, and <see cref="ErrorCode.LimitExceeded"/> when more than
-    /// <see cref="Limits.SearchIntervalsMax"/> intervals have matches.
+    /// the last ones are exact. Exceptions are those of <see cref="SearchEventsAsync"/>, and <see cref="ErrorCode.LimitExceeded"/> when
+    /// more than <see cref="Limits.SearchIntervalsMax"/> intervals have matches.
     /// </summary>
     /// <param name="topic">The topic.</param>
     /// <param name="query">What to count, and where. Its limit and order are ignored.</param>
@@ -56,5 +57,13 @@ public sealed partial class LogBrokerClient
         long intervalMs = interval.Ticks / TimeSpan.TicksPerMillisecond;
         Check.Range(intervalMs, 1, long.MaxValue, "the interval in milliseconds");
         return new TopicSearch(_calls, Metadata, topic, query).CountAsync(intervalMs, cancellationToken);
+    }
+
+    private TopicSearch NewSearch(string topic, SearchQuery query)
+    {
+        Check.Topic(topic);
+        ArgumentNullException.ThrowIfNull(query);
+        query.Validate();
+        return new TopicSearch(_calls, Metadata, topic, query);
     }
 }

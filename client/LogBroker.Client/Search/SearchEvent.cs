@@ -45,8 +45,14 @@ public readonly record struct SearchProgress
     /// </summary>
     public string? NoMatchNote { get; init; }
 
-    /// <summary>Records that were deleted after the search began and before it got to them.</summary>
+    /// <summary>Records of the range that were deleted before the search got to them.</summary>
     public long RecordsDeleted { get; init; }
+
+    /// <summary>
+    /// True if deleted records follow a start offset of the query, or a match of their partition. Without that, the matches are those of a
+    /// search that began a moment later.
+    /// </summary>
+    public bool HasGap { get; init; }
 
     /// <summary>The completed fraction, from 0 to 1.</summary>
     public double Fraction { get; init; }

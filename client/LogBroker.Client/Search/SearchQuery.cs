@@ -41,7 +41,7 @@ public sealed record SearchQuery
     /// </summary>
     public bool NewestFirst { get; init; }
 
-    /// <summary>Where to start in every partition. An out-of-range offset is clamped to the partition. Default: the start.</summary>
+    /// <summary>Where to start in every partition. An offset after the end finds nothing. Default: the start.</summary>
     public Position From { get; init; }
 
     /// <summary>Start offsets by partition, which override <see cref="From"/>.</summary>
@@ -55,6 +55,9 @@ public sealed record SearchQuery
 
     /// <summary>End offsets (exclusive) by partition, which apply in addition to <see cref="Until"/>.</summary>
     public IReadOnlyDictionary<int, long> UntilOffsets { get; init; } = ReadOnlyDictionary<int, long>.Empty;
+
+    /// <summary>True lets <c>SearchAsync</c> continue despite <see cref="SearchProgress.HasGap"/>. Default false: it throws.</summary>
+    public bool AllowGaps { get; init; }
 
     /// <summary>The partitions to search; null for all.</summary>
     public IReadOnlyCollection<int>? Partitions { get; init; }

@@ -9,6 +9,9 @@ internal sealed class SearchTally
     private readonly Dictionary<int, (long Next, long Last)> _left;
     private readonly HashSet<string> _scanReasons = [];
     private readonly HashSet<string> _schemaNotes = [];
+
+    /// <summary>The partitions in which deleted records are a gap.</summary>
+    private readonly HashSet<int> _begun;
     private readonly SearchRequest _request;
     private readonly long _offsets;
     private long _offsetsLeft;
@@ -17,8 +20,11 @@ internal sealed class SearchTally
     /// <summary>The notes that every response has had; null before the first.</summary>
     private string[]? _absentFields;
 
-    public SearchTally(SearchRequest request)
+    /// <param name="request">The request for all partitions.</param>
+    /// <param name="withStartOffset">The partitions whose start the query gives as an offset.</param>
+    public SearchTally(SearchRequest request, IEnumerable<int> withStartOffset)
     {
+        _begun = [.. withStartOffset];
         _request = request;
         _left = request.Partitions.ToDictionary(
             static p => p.Partition, p => request.NewestFirst ? (p.UntilOffset, p.FromOffset) : (p.FromOffset, p.UntilOffset));
@@ -27,8 +33,12 @@ internal sealed class SearchTally
 
     public long Matches { get; set; }
 
+    /// <summary>Where the first gap begins; see <see cref="SearchProgress.HasGap"/>.</summary>
+    public (int Partition, long Offset)? Gap { get; private set; }
+
     public SearchProgress Progress => _sums with
     {
+        HasGap = Gap is not null,
         Matches = Matches,
         RecordsTotal = _sums.RecordsSearched + _offsetsLeft,
         Fraction = _offsets == 0 ? 1 : 1 - ((double)_offsetsLeft / _offsets),
@@ -42,6 +52,13 @@ internal sealed class SearchTally
         return Progress with { IsFinished = true, NoMatchNote = notes.Length == 0 ? null : string.Join('\n', notes) };
     }
 
+    /// <summary>Counts the records between a start offset of the query and the log start.</summary>
+    public void AddDeletedStart(int partition, long offset, long records)
+    {
+        Gap ??= (partition, offset);
+        _sums = _sums with { RecordsDeleted = _sums.RecordsDeleted + records };
+    }
+
     /// <summary>Returns the offset that the response's partition has reached.</summary>
     public long Add(SearchResponse response)
     {
@@ -49,6 +66,7 @@ internal sealed class SearchTally
         long next = response.Done ? last : response.NextOffset;
         _left[response.Partition] = (next, last);
         _offsetsLeft -= Math.Abs(next - before);
+        CheckForGap(response, _request.NewestFirst ? last : before);
         _scanReasons.UnionWith(response.ScanReasons);
         _absentFields = [.. _absentFields?.Intersect(response.AbsentFields) ?? response.AbsentFields];
         if (response.SchemaNote.Length > 0)
@@ -66,5 +84,27 @@ internal sealed class SearchTally
             ScanReason = response.ScanReasons.Count > 0 ? string.Join("\n", _scanReasons.Order(StringComparer.Ordinal)) : _sums.ScanReason,
         };
         return next;
+    }
+
+    /// <summary>
+    /// The matches of a response follow its deleted records, but its counts may precede them. A search from the newest record finds the
+    /// deleted ones at the start of its range, so they follow no match.
+    /// </summary>
+    private void CheckForGap(SearchResponse response, long from)
+    {
+        if (response.Counts.Count > 0)
+        {
+            _begun.Add(response.Partition);
+        }
+
+        if (response.OffsetsDeleted > 0 && _begun.Contains(response.Partition))
+        {
+            Gap ??= (response.Partition, from);
+        }
+
+        if (!response.Batches.IsEmpty && !_request.NewestFirst)
+        {
+            _begun.Add(response.Partition);
+        }
     }
 }

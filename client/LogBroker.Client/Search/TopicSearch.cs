@@ -9,10 +9,9 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(100);
 
-    public async IAsyncEnumerable<SearchEvent> RunAsync([EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<SearchEvent> RunAsync(bool failsOnGap, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        (SearchRequest request, Dictionary<int, long> resume) = await PlanAsync(cancellation).ConfigureAwait(false);
-        var tally = new SearchTally(request);
+        (SearchRequest request, SearchTally tally, Dictionary<int, long> resume) = await PlanAsync(cancellation).ConfigureAwait(false);
         SearchEvent Update(SearchProgress progress) => new(null, progress) { ResumeOffsets = new Dictionary<int, long>(resume) };
         yield return Update(tally.Progress);
 
@@ -23,6 +22,11 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
             : InOrderOfArrivalAsync(request, tally, cancellation);
         await foreach ((int partition, long resumeOffset, ConsumedRecord? match) in advances.ConfigureAwait(false))
         {
+            if (failsOnGap && tally.Gap is not null)
+            {
+                break;
+            }
+
             resume[partition] = resumeOffset;
             if (match is not null)
             {
@@ -42,14 +46,20 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
             }
         }
 
+        if (failsOnGap && tally.Gap is (int gapPartition, long firstMissed))
+        {
+            var lookup = new OffsetFinder(calls, metadata);
+            var start = await lookup.ListAsync(topic, Position.Start, [gapPartition], cancellation).ConfigureAwait(false);
+            throw RecordsDeletedException.OfRead(new TopicPartition(topic, gapPartition), firstMissed, start[0].Offset);
+        }
+
         yield return Update(tally.Finish());
     }
 
     public async IAsyncEnumerable<SearchCounts> CountAsync(long intervalMs, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        (SearchRequest request, _) = await PlanAsync(cancellation).ConfigureAwait(false);
+        (SearchRequest request, SearchTally tally, _) = await PlanAsync(cancellation).ConfigureAwait(false);
         request.CountByMs = intervalMs;
-        var tally = new SearchTally(request);
         var counts = new Dictionary<long, long>();
         SearchCounts Snapshot(SearchProgress progress) =>
             new([.. counts.Select(static pair => new SearchCount(pair.Key, pair.Value)).OrderBy(static c => c.StartMs)], progress);
@@ -100,7 +110,7 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
     }
 
     /// <summary>The request for all partitions that have something in the range, and the offset at which each partition begins.</summary>
-    private async Task<(SearchRequest Request, Dictionary<int, long> Begins)> PlanAsync(CancellationToken cancellation)
+    private async Task<(SearchRequest Request, SearchTally Tally, Dictionary<int, long> Begins)> PlanAsync(CancellationToken cancellation)
     {
         TopicMetadata known = await metadata.RefreshAsync(topic, cancellation).ConfigureAwait(false);
         int[] partitions = [.. query.Partitions?.Distinct() ?? known.Partitions.Select(static p => p.Partition)];
@@ -126,25 +136,38 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
             (request.FromTimestampMs, request.UntilTimestampMs) = TimeWindow.Of(query.From, query.Until);
         }
 
-        SearchPartition[] ranges = [.. await RangesAsync(partitions, cancellation).ConfigureAwait(false)];
+        (SearchPartition[] ranges, IReadOnlyList<ListedOffset> starts) = await RangesAsync(partitions, cancellation).ConfigureAwait(false);
         request.Partitions.Add(ranges.Where(static range => range.FromOffset < range.UntilOffset));
-        return (request, ranges.ToDictionary(static r => r.Partition, r => query.NewestFirst ? r.UntilOffset : r.FromOffset));
+        var tally = new SearchTally(request, partitions.Where(p => FromOffsetOf(p) is not null));
+        foreach ((SearchPartition range, ListedOffset start) in ranges.Zip(starts))
+        {
+            long from = FromOffsetOf(range.Partition) ?? start.Offset;
+            long deleted = start.Gaps.RecordsBetween(from, Math.Min(start.Offset, range.UntilOffset));
+            if (deleted > 0)
+            {
+                tally.AddDeletedStart(range.Partition, from, deleted);
+            }
+        }
+
+        return (request, tally, ranges.ToDictionary(static r => r.Partition, r => query.NewestFirst ? r.UntilOffset : r.FromOffset));
+    }
+
+    private long? FromOffsetOf(int partition)
+    {
+        if (query.FromOffsets.TryGetValue(partition, out long offset))
+        {
+            return offset;
+        }
+
+        return query.From.Kind == PositionKind.Offset ? query.From.Value : null;
     }
 
     /// <summary>Explicit offsets are clamped here instead of being looked up, because the broker rejects out-of-range ones.</summary>
-    private async Task<IEnumerable<SearchPartition>> RangesAsync(int[] partitions, CancellationToken cancellation)
+    private async Task<(SearchPartition[] Ranges, IReadOnlyList<ListedOffset> Starts)> RangesAsync(
+        int[] partitions, CancellationToken cancellation)
     {
         long untilOffset = query.Until.Kind == PositionKind.Offset ? query.Until.Value : long.MaxValue;
         Position until = query.Until.Kind is PositionKind.Offset or PositionKind.Timestamp ? Position.End : query.Until;
-        long? FromOffsetOf(int partition)
-        {
-            if (query.FromOffsets.TryGetValue(partition, out long offset))
-            {
-                return offset;
-            }
-
-            return query.From.Kind == PositionKind.Offset ? query.From.Value : null;
-        }
 
         // List the ends first. A start time that no record has reached resolves to the current end, which must not be before them.
         var lookup = new OffsetFinder(calls, metadata);
@@ -152,12 +175,13 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
         IReadOnlyList<ListedOffset> starts = await lookup.ListAsync(
             [.. partitions.Select(p => (new TopicPartition(topic, p), FromOffsetOf(p) is null ? query.From : Position.Start))],
             cancellation).ConfigureAwait(false);
-        return partitions
+        IEnumerable<SearchPartition> ranges = partitions
             .Select((partition, i) => new SearchPartition
             {
                 Partition = partition,
                 FromOffset = Math.Max(starts[i].Offset, FromOffsetOf(partition) ?? 0),
                 UntilOffset = Math.Min(Math.Min(ends[i].Offset, untilOffset), query.UntilOffsets.GetValueOrDefault(partition, untilOffset)),
             });
+        return ([.. ranges], starts);
     }
 }

@@ -201,6 +201,21 @@ public sealed class RecordTests(Chromium browser, Shop shop)
     }
 
     [HeavyFact]
+    public async Task The_next_page_reports_the_records_that_were_deleted_before_it()
+    {
+        string site = await shop.SiteAsync();
+        await shop.Client.Topics.CreateAsync("trimmed", spec => spec.Partitions = 1);
+        await Shop.WriteAsync(shop.Client, "trimmed", 1, Enumerable.Range(0, 80).Select(i => Shop.Record($"key-{i}", "{}")));
+        await using Tab tab = await browser.OpenAsync(site, "/console/topics/trimmed?from=start");
+        await Expect(tab.Rows).ToHaveCountAsync(50);
+
+        await shop.Client.Topics.DeleteRecordsAsync("trimmed", new Dictionary<int, long> { [0] = 70 });
+        await tab.Button("Show newer").ClickAsync();
+        await tab.SeesAsync("This list lacks 20 records");
+        await Expect(tab.Rows).ToHaveCountAsync(60);
+    }
+
+    [HeavyFact]
     public async Task A_table_is_read_by_key_and_its_pages_cross_the_gaps_of_compaction()
     {
         string site = await shop.SiteAsync();

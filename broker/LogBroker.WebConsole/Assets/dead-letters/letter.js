@@ -9,7 +9,8 @@ import { replay } from './replay.js';
 /** @typedef {{ topic: string, partition: number, offset: number }} Place */
 /**
  * The original record of a dead letter, and its failure.
- * @typedef {Place & { group: string, queue: string | null, attempts: number, errorType: string, reason: string, details: string }} Origin
+ * @typedef {Place & { group: string, queue: string | null, attempts: number, errorType: string, reason: string, details: string,
+ *     deletedUntil: number | null }} Origin
  */
 
 /** @param {Place} place */
@@ -42,6 +43,10 @@ export function deadLetterPanel(place, { origin, hasRecord }) {
     const { queue, group, attempts } = origin;
     const owner = queue ? ['Queue ', h('a', { href: withQuery('/console/queue', { name: queue }) }, queue)]
         : ['Group ', h('a', { href: groupAddress(group) }, group)];
+    if (origin.deletedUntil) {
+        return h('div.dead-letter', h('div.summary',
+            h('div', h('p.reason', origin.reason), h('p.faint', owner, ' never got these records, so there is nothing to replay.'))));
+    }
     return h('div.dead-letter',
         h('div.summary',
             h('div', h('p.reason', origin.reason || 'No reason was given.'),

@@ -30,7 +30,7 @@ export function follow({ topic, asked, signal, describe }) {
         update(status,
             state.phase !== 'Live' ? badge('warn', state.phase) : isHeld ? badge('note', 'Paused') : badge('good', 'Live'),
             h('span', tally(),
-                state.skipped > 0 && `, ${counted(state.skipped, 'offset')} skipped to keep up`,
+                state.skipped > 0 && `, ${counted(state.skipped, 'offset')} skipped to keep up, or deleted`,
                 list.isInUse && '. The list is paused while you inspect a record.'),
             h('button.small', { onclick: togglePause }, state.isPaused ? 'Resume' : 'Pause'));
     }

@@ -7,7 +7,7 @@ import { follow } from './live.js';
 import { offlineNotice, recordList } from './record-list.js';
 import { search } from './search.js';
 import { positionHint, sentPosition, shownPosition } from '../shared/time-zone.js';
-import { check, empty, failure, input, links, loading, searchBox, select } from '../shared/widgets.js';
+import { check, empty, failure, input, links, loading, notice, searchBox, select } from '../shared/widgets.js';
 
 const examples = [
     'WORD or WORD', 'WORD not WORD', '"A PHRASE"', 'PREFIX*', '*ANY TEXT*', 'value.FIELD:WORD', 'key = ', 'header.NAME = ',
@@ -70,6 +70,7 @@ function browse({ topic, asked, signal }) {
     const list = recordList(topic, signal);
     const [status, notes, foot] = [h('p.status', { role: 'status' }), h('div'), h('div.foot', loading())];
     list.element.hidden = true;
+    let deleted = 0;
     async function load(cursor) {
         const more = h('button', { onclick: () => load(cursor) }, 'Try again');
         if (cursor) fill(foot, loading());
@@ -80,7 +81,9 @@ function browse({ topic, asked, signal }) {
             list.append(page.rows);
             if (cursor) list.focus(before);
             else list.showLinked();
-            fill(notes, offlineNotice(page.offline));
+            deleted += page.deleted;
+            fill(notes, offlineNotice(page.offline),
+                deleted > 0 && notice('warn', `This list lacks ${counted(deleted, 'record')} that retention or a trim has deleted.`));
             fill(status, `${counted(list.length, 'record')}, ${asked.from ? 'oldest' : 'newest'} first`);
             fill(foot, page.cursor && h('button', { onclick: () => load(page.cursor) }, asked.from ? 'Show newer' : 'Show older'));
             if (list.length || page.offline.length) return;

@@ -43,8 +43,8 @@ internal sealed class DeadLetterReplay
 
     public ReplayRequests Requests { get; }
 
-    /// <summary>Reads the dead letters that a replay would handle now.</summary>
-    public async IAsyncEnumerable<ConsumedRecord> ReadAsync([EnumeratorCancellation] CancellationToken cancellation)
+    /// <summary>Reads the dead letters that a replay would handle now, and optionally those of gaps between them.</summary>
+    public async IAsyncEnumerable<ConsumedRecord> ReadAsync(bool includeGaps, [EnumeratorCancellation] CancellationToken cancellation)
     {
         if (await FindRangeAsync(cancellation).ConfigureAwait(false) is not { } range)
         {
@@ -56,7 +56,7 @@ internal sealed class DeadLetterReplay
             await foreach (ConsumedRecord record in _client.ReadAsync(
                 _deadLetterTopic, Position.At(range.From[p]), Position.At(range.Until[p]), [p], null, cancellation).ConfigureAwait(false))
             {
-                if (range.DeadLetterToReplay(record) is not null)
+                if (range.DeadLetterIn(record) is { } letter && (includeGaps || letter.DeletedUntil is null))
                 {
                     yield return record;
                 }
@@ -64,19 +64,26 @@ internal sealed class DeadLetterReplay
         }
     }
 
+    /// <exception cref="RecordsDeletedException">Dead letters were deleted unread. All others are replayed.</exception>
     public async Task<ReplayResult> RunAsync(IHandlerCall call, CancellationToken cancellation)
     {
         var result = new ReplayResult(0, 0);
+        RecordsDeletedException? missed = null;
         if (await FindRangeAsync(cancellation).ConfigureAwait(false) is { } range)
         {
             // Checkpoint the offsets that an earlier, crashed replay has committed. A missing permission fails here, before any record is
             // handled.
             await _checkpoints.SaveAsync(range, cancellation).ConfigureAwait(false);
+            foreach (RecordsDeletedException gap in range.Missed)
+            {
+                OnMissed(gap);
+            }
+
             if (range.Partitions.Any())
             {
                 try
                 {
-                    result = await HandleAsync(range, call, cancellation).ConfigureAwait(false);
+                    result = await HandleAsync(range, call, OnMissed, cancellation).ConfigureAwait(false);
                 }
                 catch
                 {
@@ -89,7 +96,13 @@ internal sealed class DeadLetterReplay
         }
 
         LogEvents.ReplayEnded(_client.Calls.Log, _group, _deadLetterTopic, result.Handled, result.FailedAgain);
-        return result;
+        return missed is null ? result : throw missed;
+
+        void OnMissed(RecordsDeletedException gap)
+        {
+            LogEvents.ReadTruncated(_client.Calls.Log, _deadLetterTopic, gap.Partition!.Value, gap.FirstOffset, gap.NextOffset);
+            missed ??= gap;
+        }
     }
 
     /// <summary>Replays now, and after each request. It ends only by throwing, but a request alone does not end it.</summary>
@@ -102,6 +115,11 @@ internal sealed class DeadLetterReplay
             {
                 await RunAsync(call, cancellation).ConfigureAwait(false);
             }
+            catch (RecordsDeletedException e)
+            {
+                // The replay is complete but for them, and they are no reason to stop the application.
+                LogEvents.RequestedReplayFailed(_client.Calls.Log, _group, _deadLetterTopic, e.Message);
+            }
             catch (LogBrokerException e) when (isRequested && !e.IsRetriable && e is not OutcomeUnknownException)
             {
                 LogEvents.RequestedReplayFailed(_client.Calls.Log, _group, _deadLetterTopic, e.Message);
@@ -111,10 +129,24 @@ internal sealed class DeadLetterReplay
         }
     }
 
-    private async Task<ReplayResult> HandleAsync(ReplayRange range, IHandlerCall call, CancellationToken cancellation)
+    private async Task<ReplayResult> HandleAsync(
+        ReplayRange range, IHandlerCall call, Action<RecordsDeletedException> onMissed, CancellationToken cancellation)
     {
         var consumer = new ConsumerOptions { GroupId = ReplayGroup, Topics = [_deadLetterTopic], CommitInterval = ProgressInterval };
         var run = new HandlerRun(_client, consumer, _options, call) { Replay = range };
+
+        // A dead letter for a gap in the dead letters could only go to the topic that has lost them.
+        run.Core.Pump.ReportGapAsync = (cursor, logStart, _) =>
+        {
+            long first = Math.Max(cursor.Next, range.From.ElementAtOrDefault(cursor.Partition));
+            if (first < Math.Min(logStart, range.Until.ElementAtOrDefault(cursor.Partition)))
+            {
+                onMissed(Missed(cursor.Partition, first, logStart));
+            }
+
+            run.Core.Partitions.Current.MovePast(cursor, logStart, leaderEpoch: -1);
+            return Task.CompletedTask;
+        };
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         Task[] tasks = [run.RunAsync(stop.Token), WaitForCommitsAsync(range, stop.Token)];
         Task first = await Task.WhenAny(tasks).ConfigureAwait(false);
@@ -157,24 +189,41 @@ internal sealed class DeadLetterReplay
         long[] ends = await OffsetsAsync(Position.End, cancellation).ConfigureAwait(false);
         var range = new ReplayRange(_topic, _group, topic.TopicId, new long[ends.Length], ends);
         range = await _checkpoints.SkipReplayedAsync(range, topic, cancellation).ConfigureAwait(false);
-        return await SkipCommittedAsync(range, cancellation).ConfigureAwait(false);
+        range = await SkipCommittedAsync(range, cancellation).ConfigureAwait(false);
+        return await SkipDeletedAsync(range, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Returns the range without the records that are committed or deleted.</summary>
+    /// <summary>Returns the range from the log starts on. A partition without progress begins there, so it misses nothing.</summary>
+    private async Task<ReplayRange> SkipDeletedAsync(ReplayRange range, CancellationToken cancellation)
+    {
+        IReadOnlyList<ListedOffset> starts =
+            await _client.ListOffsetsAsync(_deadLetterTopic, Position.Start, null, cancellation).ConfigureAwait(false);
+        return range with
+        {
+            From = [.. range.From.Select((from, p) => Math.Max(from, starts[p].Offset))],
+            Missed =
+            [
+                .. range.Partitions.Where(p => range.From[p] > 0 && starts[p].Gaps.RecordsBetween(range.From[p], starts[p].Offset) > 0)
+                    .Select(p => Missed(p, range.From[p], starts[p].Offset)),
+            ],
+        };
+    }
+
+    /// <summary>Returns the range without the records that are committed.</summary>
     private async Task<ReplayRange> SkipCommittedAsync(ReplayRange range, CancellationToken cancellation)
     {
         long[] starts = await OffsetsAsync(Position.Start, cancellation).ConfigureAwait(false);
         Dictionary<int, long> committed = (await _client.Groups.GetCommittedAsync(ReplayGroup, cancellation).ConfigureAwait(false))
             .Where(o => o.Topic == _deadLetterTopic).ToDictionary(static o => o.Partition, static o => o.Offset);
-        long Next(long from, int p) => Math.Max(from, Math.Max(starts.ElementAtOrDefault(p), committed.GetValueOrDefault(p)));
-        long[] next = [.. range.From.Select(Next)];
-        foreach (int p in range.Partitions.Where(p => next[p] == range.From[p]))
+        long[] next = [.. range.From.Select((from, p) => Math.Max(from, committed.GetValueOrDefault(p)))];
+        foreach (int p in range.Partitions.Where(p => next[p] == range.From[p] && next[p] >= starts.ElementAtOrDefault(p)))
         {
-            // The group never commits past the transaction markers and aborted records at the end of a range.
-            bool hasRecords = await _client
-                .ReadAsync(_deadLetterTopic, Position.At(next[p]), Position.At(range.Until[p]), [p], cancellationToken: cancellation)
-                .AnyAsync(cancellation).ConfigureAwait(false);
-            if (!hasRecords)
+            // A range with only transaction markers and aborted records needs no member. One with deleted records does, to report them.
+            bool isOpen = await _client
+                .ReadEventsAsync(
+                    [_deadLetterTopic], Position.At(next[p]), Position.At(range.Until[p]), [p], new() { AllowGaps = true }, cancellation)
+                .AnyAsync(static e => e.Kind is ReadEventKind.Record or ReadEventKind.Truncated, cancellation).ConfigureAwait(false);
+            if (!isOpen)
             {
                 next[p] = range.Until[p];
             }
@@ -182,6 +231,12 @@ internal sealed class DeadLetterReplay
 
         return range with { From = next };
     }
+
+    private RecordsDeletedException Missed(int partition, long first, long logStart) => new(
+        new TopicPartition(_deadLetterTopic, partition),
+        first,
+        logStart,
+        $"the other dead letters of group {ShownValue.Of(_group)} are replayed");
 
     private async Task<long[]> OffsetsAsync(Position at, CancellationToken cancellation) =>
         [.. (await _client.ListOffsetsAsync(_deadLetterTopic, at, null, cancellation).ConfigureAwait(false)).Select(static o => o.Offset)];

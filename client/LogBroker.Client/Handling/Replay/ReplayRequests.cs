@@ -41,7 +41,7 @@ internal sealed class ReplayRequests(LogBrokerClient client, string deadLetterTo
             TimeSpan interval = RetryInterval;
             try
             {
-                if (await client.ReadAsync(_topic.Name, Position.At(_next), until: null, [0], null, cancellation)
+                if (await client.ReadAsync(_topic.Name, Position.At(_next), until: null, [0], new() { AllowGaps = true }, cancellation)
                     .AnyAsync(record => record.Key.GetValueOrDefault().Span.SequenceEqual(key), cancellation).ConfigureAwait(false))
                 {
                     return;

@@ -26,11 +26,14 @@ public sealed class ExactlyOnceTests(HandlerBroker broker)
             Assert.Equal(inputs[..1_500], await ValuesAsync(to, atLeast: 1_500));
         }
 
-        await using Run second = Start(from, Once, (r, _) => WriteAsync(to, r.Value));
-        await broker.UntilCommittedAsync(from, inputs.Length);
-        Assert.Equal(inputs, await ValuesAsync(to, atLeast: inputs.Length));
+        await using (Run second = Start(from, Once, (r, _) => WriteAsync(to, r.Value)))
+        {
+            await broker.UntilCommittedAsync(from, inputs.Length + 1); // past the marker of the input's transaction
+            Assert.Equal(inputs, await ValuesAsync(to, atLeast: inputs.Length));
+        }
 
-        // Only a marker follows the committed offset.
+        // Kafka's clients commit before the marker, which is no lag.
+        await (await broker.Client.Groups.PlanResetAsync(from, Position.At(inputs.Length))).ApplyAsync();
         await Wait.UntilAsync(async () => (await broker.Client.Groups.GetLagAsync(from)).Partitions is [{ Records: 0 }]);
     }
 

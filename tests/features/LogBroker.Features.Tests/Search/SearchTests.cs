@@ -117,7 +117,7 @@ public sealed class SearchTests(SearchedBroker broker) : IClassFixture<SearchedB
 
         List<SearchEvent> rest = await RestAsync(events);
         Assert.Equal([47, 48, 49], rest.Where(e => e.Match is not null).Select(e => e.Match!.Value.Offset));
-        Assert.True(rest[^1].Progress is { RecordsDeleted: 47, RecordsSearched: 3, IsFinished: true });
+        Assert.True(rest[^1].Progress is { RecordsDeleted: 47, HasGap: false, RecordsSearched: 3, IsFinished: true });
     }
 
     [Fact]

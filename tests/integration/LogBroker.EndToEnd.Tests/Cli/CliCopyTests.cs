@@ -170,7 +170,8 @@ public sealed class CliCopyTests(CliBroker broker)
         string topic = await broker.NewTopic();
         (await broker.RunWith("a\nb\nc\n", "produce", topic)).MustSucceed();
         (await broker.Run("topic", "trim", topic, "--before", "2", "-y")).MustSucceed();
-        CliRun run = (await broker.Run("topic", "copy", topic, topic + "-copy", "--from", "0=1")).MustSucceed();
+        CliRun run = await broker.Run("topic", "copy", topic, topic + "-copy", "--from", "0=1");
+        Assert.Equal(8, run.ExitCode);
         Assert.Contains("offsets 1 to 1 were deleted", run.Error);
         Assert.Equal("c\n", (await broker.Run("consume", topic + "-copy")).Output);
     }

@@ -45,7 +45,8 @@ public sealed partial class EmptyContractTests
         Assert.Equal("""{"value":{"total":5}}""", Write(new Holder<object>(new Placed(5))));
         Assert.Equal("""{"item1":"north","item2":1}""", Write(Tuple.Create("north", 1)));
         Assert.Equal("""{"id":"north/1","next":null}""", Write(new Converted(("north", 1), null)));
-        Assert.Equal("""{"Item1":"north","Item2":1}""", Write(Serde.Json<(string, int)>(new() { IncludeFields = true }), ("north", 1)));
+        var withFields = new JsonSerializerOptions { IncludeFields = true };
+        Assert.Equal("""{"Item1":"north","Item2":1}""", Write(Serde.Json<(string, int)>(withFields), ("north", 1)));
         Assert.Equal("{}", Write(Serde.Json(SerializationOnly.Default.Ping), new Ping()));
         Assert.Equal("""{"Total":5}""", Write(Serde.Json(SerializationOnly.Default.Placed), new Placed(5)));
     }

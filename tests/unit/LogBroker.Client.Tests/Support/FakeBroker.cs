@@ -465,6 +465,7 @@ internal sealed partial class FakeBroker : IAsyncDisposable
                 Offset = offset,
                 TimestampMs = -1,
                 LeaderEpoch = 1,
+                Gaps = { partition.Gaps },
             };
             if (p.WithAge)
             {

@@ -20,6 +20,9 @@ internal sealed class FakePartition(string topic, int partition, string topicId)
 
     public long End { get; private set; }
 
+    /// <summary>The offsets that are reported as skipped by a restore.</summary>
+    public List<SkippedOffsets> Gaps { get; } = [];
+
     public int MessageBytesMax { get; set; } = Limits.BatchBytesDefault;
 
     public int BatchCount => _batches.Count;
