@@ -179,7 +179,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _writer = new PartitionWriter(env.Refusals, _changes, cluster, barrier, imports, Schemas, recordChecks);
         _reader = new PartitionReader(self, peers, threads, _changes, cluster);
         _lookup = new PartitionLookup(peers, cluster, watches);
-        _tables = new TableReader(self, tables, _changes, cluster);
+        _tables = new TableReader(tables, _changes, cluster);
         _describer = new ClusterDescriber(self, logs, peers, directory, cluster);
         _reports = new LeaderReports(self, peers, watches);
         _gauges = new NodeGauges(self, logs, peers, metrics, env.Budget, threads, cluster, _describer, _reader, groupLags, _scrubber);

@@ -53,7 +53,7 @@ internal sealed class TablesService(IBroker broker)
 
     private async ValueTask<Result<TableGetResponse>> FindAsync(TableGetRequest request, Throttle throttle, CancellationToken cancellation)
     {
-        if (ErrorMap.TooMany("keys", request.Keys.Count, Limits.TableKeysMax) is { } error)
+        if ((ErrorMap.TooMany("keys", request.Keys.Count, Limits.TableKeysMax) ?? CheckAppliedMin(request.AppliedOffsetMin)) is { } error)
         {
             return error;
         }
@@ -68,6 +68,7 @@ internal sealed class TablesService(IBroker broker)
         {
             Linearizable = request.Linearizable,
             AllowsFollower = request.AllowFollower,
+            AppliedMin = new Offset(request.AppliedOffsetMin),
         };
         await throttle.WaitAsync(QuotaKeys.ConsumerByteRate, cancellation);
         var result = await broker.GetTable(query, cancellation);
@@ -76,7 +77,11 @@ internal sealed class TablesService(IBroker broker)
             return result.Error;
         }
 
-        var response = new TableGetResponse { Freshness = FreshnessOf(result.Value.Freshness) };
+        var response = new TableGetResponse
+        {
+            Freshness = FreshnessOf(result.Value.Freshness),
+            PartitionCount = result.Value.PartitionCount,
+        };
         response.Entries.Capacity = keys.Length;
         foreach (var record in result.Value.Entries)
         {
@@ -90,7 +95,9 @@ internal sealed class TablesService(IBroker broker)
     /// <summary>Sends each page before it reads the next. Always sends at least one message, which reports the table's freshness.</summary>
     private async Task Scan(TableScanRequest request, IServerStreamWriter<TableScanResponse> responses, ServerCallContext context)
     {
-        if (ErrorMap.OutOfRange("entries_max", request.EntriesMax, 0, long.MaxValue) is { } error)
+        BrokerError? error =
+            ErrorMap.OutOfRange("entries_max", request.EntriesMax, 0, long.MaxValue) ?? CheckAppliedMin(request.AppliedOffsetMin);
+        if (error is not null)
         {
             throw ErrorMap.Exception(error);
         }
@@ -103,6 +110,7 @@ internal sealed class TablesService(IBroker broker)
             EntriesMax = left,
             Linearizable = request.Linearizable,
             AllowsFollower = request.AllowFollower,
+            AppliedMin = new Offset(request.AppliedOffsetMin),
         };
         Throttle throttle = AuthorizedCall.Of(context).Throttle;
         for (bool isFirst = true; ; isFirst = false)
@@ -135,9 +143,11 @@ internal sealed class TablesService(IBroker broker)
             }
 
             // The materialized table only advances, so later pages are at least as fresh as the first.
-            query = query with { After = next, EntriesMax = left, Linearizable = false };
+            query = query with { After = next, EntriesMax = left, Linearizable = false, AppliedMin = Offset.Zero };
         }
     }
+
+    private static BrokerError? CheckAppliedMin(long offset) => ErrorMap.OutOfRange("applied_offset_min", offset, 0, long.MaxValue);
 
     private static TableEntry EntryOf(in TableRecord record) => new()
     {

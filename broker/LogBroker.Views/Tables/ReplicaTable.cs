@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Storage;
 
 namespace LogBroker.Views;
 
@@ -8,6 +9,9 @@ namespace LogBroker.Views;
 /// </summary>
 internal sealed class ReplicaTable(PartitionReplica replica, TableHost host) : IReplicaHook
 {
+    /// <summary>The timeout for a leadership check, and again for the view to catch up.</summary>
+    private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(2);
+
     private TableView? _view;
     private TableView? _suspended;
 
@@ -60,28 +64,27 @@ internal sealed class ReplicaTable(PartitionReplica replica, TableHost host) : I
         return replica.Context.NotLeader(view with { Detail = "this replica has not reached the end of its leader's log yet" });
     }
 
-    /// <summary>
-    /// Confirms leadership, then waits until the view has everything committed at that point, so that reads are at least as new as every
-    /// earlier response. Returns null, or an error.
-    /// </summary>
-    /// <param name="timeMax">The timeout for the leadership check, and again for the view.</param>
-    public async Task<BrokerError?> CatchUp(TimeSpan timeMax)
+    /// <summary>Waits until the view is new enough for a read. Returns null, or an error. Completes at once on a quiet table.</summary>
+    public ValueTask<BrokerError?> CatchUp(TableQuery query)
     {
-        Task<bool> confirmed = replica.ConfirmLeadership();
-        if (!await Waiting.InTime(confirmed, timeMax, replica.Self.Time) || !confirmed.Result)
+        TableView view = View;
+        if (!query.Linearizable && !replica.View.Serves)
         {
-            return replica.Context.NotLeader(replica.View with { Detail = "its leader could not confirm its leadership" });
+            // A new leader does not know yet what its predecessor has committed.
+            return query.AllowsFollower ? Reach(view, Offset.Zero) : new(PartitionErrors.NotYetServing(replica.Name));
         }
 
-        if (!replica.View.Serves)
+        // The caller's write is beyond this log if it was lost, or if another node leads by now.
+        LogBounds bounds = replica.Log.Bounds;
+        if (query.Linearizable || query.AppliedMin > bounds.End)
         {
-            return PartitionErrors.NotYetServing(replica.Name);
+            return ConfirmAndReach(view, query.AppliedMin);
         }
 
-        Task<bool> reached = View.Reached(replica.Log.Bounds.HighWatermark);
-        return await Waiting.InTime(reached, timeMax, replica.Self.Time) && reached.Result
-            ? null
-            : TableErrors.TableLagging(replica.Name, View);
+        StableLog stable = replica.Context.Stable;
+        return stable.UnindexedFrom < bounds.HighWatermark
+            ? ReachOnceIndexed(view, bounds, query.AppliedMin)
+            : Reach(view, Offset.Max(stable.ReadableEnd(bounds), query.AppliedMin));
     }
 
     public void OnCommitted() => ViewIfUsed?.Advance();
@@ -101,4 +104,53 @@ internal sealed class ReplicaTable(PartitionReplica replica, TableHost host) : I
     }
 
     public void AfterTruncate(Offset end) => (end == Offset.None ? ViewIfUsed : _suspended)?.Rebuild();
+
+    /// <summary>Makes a read at least as new as every earlier response, from any node.</summary>
+    private async ValueTask<BrokerError?> ConfirmAndReach(TableView view, Offset appliedMin)
+    {
+        Task<bool> confirmed = replica.ConfirmLeadership();
+        if (!await Waiting.InTime(confirmed, WaitMax, replica.Self.Time) || !confirmed.Result)
+        {
+            return replica.Context.NotLeader(replica.View with { Detail = "its leader could not confirm its leadership" });
+        }
+
+        if (!replica.View.Serves)
+        {
+            return PartitionErrors.NotYetServing(replica.Name);
+        }
+
+        LogBounds bounds = replica.Log.Bounds;
+        return await Reach(view, Offset.Max(bounds.HighWatermark, Offset.Min(appliedMin, bounds.End)));
+    }
+
+    /// <summary>
+    /// Only the transaction index shows whether an open transaction stops the view. The loop updates it right after each commit, so it
+    /// lags for longer only after a restart or a very large commit.
+    /// </summary>
+    private async ValueTask<BrokerError?> ReachOnceIndexed(TableView view, LogBounds bounds, Offset appliedMin)
+    {
+        var polled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        replica.Post(polled.SetResult);
+        await Waiting.InTime(polled.Task, WaitMax, replica.Self.Time);
+        StableLog stable = replica.Context.Stable;
+        return stable.UnindexedFrom < bounds.HighWatermark
+            ? TableErrors.TableLagging(replica.Name, view)
+            : await Reach(view, Offset.Max(stable.ReadableEnd(bounds), appliedMin));
+    }
+
+    private ValueTask<BrokerError?> Reach(TableView view, Offset end) =>
+        view.IsReady && view.Applied >= end ? default : WaitUntilReached(view, end);
+
+    private async ValueTask<BrokerError?> WaitUntilReached(TableView view, Offset end)
+    {
+        Task<bool> reached = view.Reached(end);
+        if (!view.IsReady)
+        {
+            replica.Consistency.RequestWatermark();
+        }
+
+        return await Waiting.InTime(reached, WaitMax, replica.Self.Time) && reached.Result
+            ? null
+            : TableErrors.TableLagging(replica.Name, view);
+    }
 }

@@ -2,32 +2,33 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Views;
 
-/// <summary>A request for the newest values of keys in a compacted partition.</summary>
+/// <summary>A read of a compacted partition. A leader responds once its view has all that was committed when the read arrived.</summary>
 /// <param name="Partition">The partition.</param>
-/// <param name="Keys">At most <see cref="Limits.TableKeysMax"/>.</param>
-public sealed record TableGet(TopicPartition Partition, IReadOnlyList<ReadOnlyMemory<byte>> Keys)
+public abstract record TableQuery(TopicPartition Partition)
 {
-    /// <summary>True to see everything committed before the call. Only the leader can serve this.</summary>
+    /// <summary>True if the leader must confirm its leadership first, and wait for open transactions.</summary>
     public bool Linearizable { get; init; }
 
     /// <summary>True if a follower may serve the read.</summary>
     public bool AllowsFollower { get; init; }
+
+    /// <summary>The end of the caller's own writes. A leader waits until its view is there, also after an open transaction.</summary>
+    public Offset AppliedMin { get; init; } = Offset.Zero;
 }
+
+/// <summary>A request for the newest values of keys in a compacted partition.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="Keys">At most <see cref="Limits.TableKeysMax"/>.</param>
+public sealed record TableGet(TopicPartition Partition, IReadOnlyList<ReadOnlyMemory<byte>> Keys) : TableQuery(Partition);
 
 /// <summary>A request for the keys of a compacted partition, in byte order.</summary>
 /// <param name="Partition">The partition.</param>
 /// <param name="Prefix">The key prefix; empty for all.</param>
 /// <param name="After">Start after this key; null for the beginning.</param>
-public sealed record TableScan(TopicPartition Partition, ReadOnlyMemory<byte> Prefix, ReadOnlyMemory<byte>? After)
+public sealed record TableScan(TopicPartition Partition, ReadOnlyMemory<byte> Prefix, ReadOnlyMemory<byte>? After) : TableQuery(Partition)
 {
     /// <summary>Maximum number of entries; at least 1.</summary>
     public long EntriesMax { get; init; } = long.MaxValue;
-
-    /// <inheritdoc cref="TableGet.Linearizable"/>
-    public bool Linearizable { get; init; }
-
-    /// <inheritdoc cref="TableGet.AllowsFollower"/>
-    public bool AllowsFollower { get; init; }
 }
 
 /// <summary>The newest record of a key, or a not-found result.</summary>
@@ -50,7 +51,7 @@ public readonly record struct TableRecord(
 public readonly record struct TableFreshness(Offset Applied, Offset HighWatermark, long BehindMs);
 
 /// <summary>The response to a <see cref="TableGet"/>, in the order of its keys.</summary>
-public sealed record TableGetResult(IReadOnlyList<TableRecord> Entries, TableFreshness Freshness);
+public sealed record TableGetResult(IReadOnlyList<TableRecord> Entries, TableFreshness Freshness, int PartitionCount);
 
 /// <summary>One page of the response to a <see cref="TableScan"/>.</summary>
 /// <param name="Entries">Found keys only; may be empty even if more pages follow.</param>

@@ -4,14 +4,10 @@ using LogBroker.Storage;
 namespace LogBroker.Views;
 
 /// <summary>
-/// Reads compacted topics by key from the materialized views of this node's replicas. Stateless; runs on the caller's thread. Waits at most
-/// <see cref="CatchUpMax"/> for a view to become ready or for a leadership check.
+/// Reads compacted topics by key from the materialized views of this node's replicas. Stateless; runs on the caller's thread.
 /// </summary>
-internal sealed class TableReader(LocalNode self, TableHost host, ChangeLock changes, ClusterView cluster)
+internal sealed class TableReader(TableHost host, ChangeLock changes, ClusterView cluster)
 {
-    /// <summary>The timeout for a leadership check, and again for the view to catch up.</summary>
-    private static readonly TimeSpan CatchUpMax = TimeSpan.FromSeconds(2);
-
     /// <summary>Implements <c>IBroker.GetTable</c>.</summary>
     public ValueTask<Result<TableGetResult>> Get(TableGet query, CancellationToken cancellation)
     {
@@ -21,15 +17,13 @@ internal sealed class TableReader(LocalNode self, TableHost host, ChangeLock cha
                 ErrorCode.LimitExceeded, $"keys: {query.Keys.Count} in one call, at most {Limits.TableKeysMax}"));
         }
 
-        BrokerError? error = Find(query.Partition, query.AllowsFollower && !query.Linearizable, out PartitionReplica replica);
+        BrokerError? error = Find(query, out PartitionReplica replica);
         if (error is not null)
         {
             return ValueTask.FromResult<Result<TableGetResult>>(error);
         }
 
-        return MustWait(replica, query.Linearizable)
-            ? new ValueTask<Result<TableGetResult>>(GetLater(replica, query, cancellation))
-            : ValueTask.FromResult(GetNow(replica, query));
+        return GetOnceCaughtUp(replica, query, cancellation);
     }
 
     /// <summary>Implements <c>IBroker.ScanTable</c>.</summary>
@@ -41,21 +35,18 @@ internal sealed class TableReader(LocalNode self, TableHost host, ChangeLock cha
                 ErrorCode.InvalidArgument, $"entries_max {query.EntriesMax} must be at least 1"));
         }
 
-        BrokerError? error = Find(query.Partition, query.AllowsFollower && !query.Linearizable, out PartitionReplica replica);
+        BrokerError? error = Find(query, out PartitionReplica replica);
         if (error is not null)
         {
             return ValueTask.FromResult<Result<TablePage>>(error);
         }
 
-        return MustWait(replica, query.Linearizable)
-            ? new ValueTask<Result<TablePage>>(ScanLater(replica, query, cancellation))
-            : ValueTask.FromResult(ScanNow(replica, query));
+        return ScanOnceCaughtUp(replica, query, cancellation);
     }
 
-    private static bool MustWait(PartitionReplica replica, bool isLinearizable) => isLinearizable || !ReplicaTable.Of(replica).View.IsReady;
-
-    private BrokerError? Find(TopicPartition name, bool allowsFollower, out PartitionReplica replica)
+    private BrokerError? Find(TableQuery query, out PartitionReplica replica)
     {
+        TopicPartition name = query.Partition;
         replica = null!;
         if (changes.IsStopping)
         {
@@ -73,32 +64,19 @@ internal sealed class TableReader(LocalNode self, TableHost host, ChangeLock cha
         }
 
         replica = partition.Replica!;
-        return ReplicaTable.Of(replica).Refusal(allowsFollower);
+        return ReplicaTable.Of(replica).Refusal(query.AllowsFollower && !query.Linearizable);
     }
 
-    private async Task<Result<TableGetResult>> GetLater(PartitionReplica replica, TableGet query, CancellationToken cancellation) =>
-        await WaitFor(replica, query.Linearizable, cancellation) is { } error ? error : GetNow(replica, query);
-
-    private async Task<Result<TablePage>> ScanLater(PartitionReplica replica, TableScan query, CancellationToken cancellation) =>
-        await WaitFor(replica, query.Linearizable, cancellation) is { } error ? error : ScanNow(replica, query);
-
-    private async Task<BrokerError?> WaitFor(PartitionReplica replica, bool isLinearizable, CancellationToken cancellation)
+    private async ValueTask<Result<TableGetResult>> GetOnceCaughtUp(PartitionReplica replica, TableGet query, CancellationToken cancel)
     {
-        cancellation.ThrowIfCancellationRequested();
-        if (isLinearizable)
-        {
-            return await ReplicaTable.Of(replica).CatchUp(CatchUpMax);
-        }
+        cancel.ThrowIfCancellationRequested();
+        return await ReplicaTable.Of(replica).CatchUp(query) is { } error ? error : GetNow(replica, query);
+    }
 
-        Task<bool> ready = ReplicaTable.Of(replica).View.Reached(Offset.Zero);
-        if (!ready.IsCompleted)
-        {
-            replica.Consistency.RequestWatermark();
-        }
-
-        return await Waiting.InTime(ready, CatchUpMax, self.Time) && ready.Result
-            ? null
-            : TableErrors.TableLagging(replica.Name, ReplicaTable.Of(replica).View);
+    private async ValueTask<Result<TablePage>> ScanOnceCaughtUp(PartitionReplica replica, TableScan query, CancellationToken cancel)
+    {
+        cancel.ThrowIfCancellationRequested();
+        return await ReplicaTable.Of(replica).CatchUp(query) is { } error ? error : ScanNow(replica, query);
     }
 
     private Result<TableGetResult> GetNow(PartitionReplica replica, TableGet query)
@@ -132,7 +110,7 @@ internal sealed class TableReader(LocalNode self, TableHost host, ChangeLock cha
             }
 
             host.Metrics.TableGets.Add(entries.Length, replica.TopicTag);
-            return new TableGetResult(entries, freshness);
+            return new TableGetResult(entries, freshness, replica.LatestTopic.PartitionCount);
         }
         catch (ObjectDisposedException)
         {

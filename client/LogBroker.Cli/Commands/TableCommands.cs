@@ -16,7 +16,7 @@ internal static class TableCommands
     };
 
     private static Option<bool> Linearizable() => Options.Switch(
-        "--linearizable", "-l", "See all writes acknowledged before the read; the leader confirms its leadership first.");
+        "--linearizable", "-l", "Have the leader confirm its leadership first, and wait for open transactions.");
 
     private static Option<bool> FromFollowers() => Options.Switch(
         "--from-followers", null, "Read from any replica, not only the leader; values may be slightly stale.");

@@ -41,6 +41,7 @@ internal sealed class PartitionQueue
     /// <summary>The time at which a sweep first found it scheduled but not served; 0 for never.</summary>
     private long _scheduledSince;
     private bool _isClosed;
+    private long _acknowledgedEnd;
 
     public PartitionQueue(ProducerCore core, TopicQueue topic, int partition)
     {
@@ -56,6 +57,9 @@ internal sealed class PartitionQueue
     public string Topic => _topic.Name;
 
     public int Partition { get; }
+
+    /// <summary>The offset after the last acknowledged record; 0 if there is none. Set before listeners are called.</summary>
+    public long AcknowledgedEnd => Volatile.Read(ref _acknowledgedEnd);
 
     /// <summary>True while anything is unfinished.</summary>
     public bool HasWork
@@ -293,6 +297,11 @@ internal sealed class PartitionQueue
             if (!_sent.TryRemoveInFlight(batch, attempt))
             {
                 return;
+            }
+
+            if (ack.BaseOffset >= 0)
+            {
+                Volatile.Write(ref _acknowledgedEnd, ack.BaseOffset + batch.Records);
             }
 
             batch.Complete(ack);

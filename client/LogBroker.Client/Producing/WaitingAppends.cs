@@ -136,7 +136,8 @@ internal sealed class WaitingAppends(ProducerCore core)
     {
         if (topic.Partitions.Length == 0)
         {
-            topic.ApplyMetadata(await core.Metadata.GetAsync(topic.Name, cancellation).ConfigureAwait(false));
+            // Not from the cache: an empty table may have got more partitions since the client read it.
+            topic.ApplyMetadata(await core.Metadata.RefreshAsync(topic.Name, cancellation).ConfigureAwait(false));
         }
 
         while (true)

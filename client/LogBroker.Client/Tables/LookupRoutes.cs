@@ -6,7 +6,8 @@ namespace LogBroker.Client;
 
 /// <summary>
 /// Sends a look-up over its server's <see cref="LookupStream"/>, or as a unary call if it may wait at the server, because on the stream it
-/// would delay all later ones. A linearizable read waits, and so may the first read of a partition, which builds its table. Thread-safe.
+/// would delay all later ones. A linearizable read waits, as does one for a write after an open transaction, and so may the first read of a
+/// partition, which builds its table. Thread-safe.
 /// </summary>
 internal sealed class LookupRoutes(BrokerCalls calls)
 {
@@ -23,7 +24,7 @@ internal sealed class LookupRoutes(BrokerCalls calls)
         string server = attempt.Endpoint!;
         try
         {
-            if (!request.Linearizable
+            if (request is { Linearizable: false, AppliedOffsetMin: 0 }
                 && _readyAt.GetValueOrDefault(partition) == server
                 && await StreamOf(server).TryGetAsync(attempts, attempt, request).ConfigureAwait(false) is { } streamed)
             {

@@ -8,6 +8,7 @@ namespace LogBroker.Client;
 /// key from the brokers' materialized tables and writes through a producer. Thread-safe: share it. Dispose of it to flush writes.
 /// </summary>
 /// <remarks>
+/// A read sees every write that this table's producer has had acknowledged, unless it allows followers.
 /// It finds keys whichever of the <see cref="StockPartitioners"/> wrote them. Writers of the same key must use the same partitioner,
 /// because partitions have no common order: see <see cref="TableReadOptions.Partitioner"/>.
 /// </remarks>
@@ -19,6 +20,7 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
     private readonly ISerde<TKey> _keys;
     private readonly TableCodec<TKey, TValue> _codec;
     private readonly TableReadOptions _options;
+    private readonly Producer? _shared;
     private readonly Lazy<Producer<TKey, TValue>> _producer;
 
     internal Table(
@@ -31,8 +33,9 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
         _keys = keys;
         _codec = new TableCodec<TKey, TValue>(client.Calls, topic, keys, values);
         _options = options;
+        _shared = shared;
         IPartitioner partitioner = options.Partitioner ?? shared?.Options.Partitioner ?? KeyPartitioner.Instance;
-        _finder = new KeyFinder(_calls, topic, partitioner, isExplicit: options.Partitioner is not null);
+        _finder = new KeyFinder(_calls, topic, partitioner, isExplicit: options.Partitioner is not null, AcknowledgedEnd);
         _producer = new(() => shared?.For<TKey, TValue>(topic, keys, values)
             ?? client.CreateProducer<TKey, TValue>(topic, keys, values, new ProducerOptions { Partitioner = partitioner }));
     }
@@ -96,7 +99,7 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         TableReadOptions chosen = await _inHandler.BeginAsync(options ?? _options, cancellationToken).ConfigureAwait(false);
-        IAsyncEnumerable<TableLookup> stored = _calls.ScanAsync(Topic, prefix, chosen, cancellationToken);
+        IAsyncEnumerable<TableLookup> stored = _calls.ScanAsync(Topic, prefix, chosen, AcknowledgedEnd, cancellationToken);
         await foreach (TableLookup response in _inHandler.WithUncommitted(stored, prefix).ConfigureAwait(false))
         {
             TKey key = await _codec.ReadKeyAsync(response, cancellationToken).ConfigureAwait(false);
@@ -122,6 +125,18 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
 
     /// <summary>As <see cref="DisposeAsync"/>, but blocks the thread.</summary>
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    private long AcknowledgedEnd(int partition, TableReadOptions options)
+    {
+        if (options.AllowFollowers)
+        {
+            return 0;
+        }
+
+        Producer? producer = _producer.IsValueCreated ? _producer.Value.Untyped : _shared;
+        PartitionQueue[] partitions = producer?.Core.FindTopic(Topic)?.Partitions ?? [];
+        return partition < partitions.Length ? partitions[partition].AcknowledgedEnd : 0;
+    }
 
     private async ValueTask<ProduceReceipt> DeleteEverywhereAsync(TKey key, Task<byte[]> serializing, CancellationToken cancellation)
     {

@@ -10,7 +10,14 @@ using WireFreshness = LogBroker.Protocol.V1.TableFreshness;
 namespace LogBroker.Client;
 
 /// <summary>An entry of a partition's materialized table.</summary>
-internal readonly record struct TableLookup(int Partition, WireEntry Entry, WireFreshness Freshness);
+/// <param name="Partition">The partition.</param>
+/// <param name="Entry">The key's newest record.</param>
+/// <param name="Freshness">How fresh it is.</param>
+/// <param name="PartitionCount">The topic's partition count, as the responding broker knows it; 0 if it is not reported.</param>
+internal readonly record struct TableLookup(int Partition, WireEntry Entry, WireFreshness Freshness, int PartitionCount = 0);
+
+/// <summary>The offset after a table's own writes to a partition, which a read with these options must reflect; 0 for none.</summary>
+internal delegate long OwnWrites(int partition, TableReadOptions options);
 
 /// <summary>Queries the materialized tables of partitions at their leaders or followers. One per client. Thread-safe.</summary>
 internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
@@ -21,23 +28,47 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
     private readonly LookupRoutes _routes = new(calls);
     private readonly ConcurrentDictionary<(string Topic, int Partition, bool Linearizable, bool Followers), SharedLookups> _shared = new();
 
+    public TimeProvider Clock => calls.Options.TimeProvider;
+
     public async ValueTask<int> PartitionCountAsync(string topic, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
         return (await metadata.GetAsync(topic, cancellation).ConfigureAwait(false)).Partitions.Count;
     }
 
+    /// <summary>
+    /// Refreshes the partition count, because a broker knows another one. From the second attempt on it waits first: the broker may lag.
+    /// </summary>
+    public async Task RefreshPartitionCountAsync(string topic, long begin, int attempt, CancellationToken cancellation)
+    {
+        if (attempt > 1)
+        {
+            var failure = new LogBrokerException(ErrorCode.Busy, $"the brokers report different partition counts for topic {topic}")
+            {
+                Topic = topic,
+            };
+            await OffsetFinder.WaitOrThrowAsync(calls, failure, begin, attempt, cancellation).ConfigureAwait(false);
+        }
+
+        await metadata.RefreshAsync(topic, cancellation, useOtherServer: attempt > 1).ConfigureAwait(false);
+    }
+
     /// <summary>The look-ups of a partition that share their requests.</summary>
     public SharedLookups LookupsOf(string topic, int partition, TableReadOptions options) => _shared.GetOrAdd(
         (topic, partition, options.Linearizable, options.AllowFollowers),
         static (at, with) => new SharedLookups(
-            (keys, begin, token) => with.Self.GetInPartsAsync(new(at.Topic, at.Partition), keys, with.Options, begin, token),
+            (keys, begin, token) => with.Self.GetInPartsAsync(new(at.Topic, at.Partition), keys, with.Options, 0, begin, token),
             with.Self.Clock),
         (Self: this, Options: options));
 
+    /// <summary>Looks up keys of one partition, once its table has reached an offset. Shares no request, because it may wait.</summary>
+    public Task<TableLookup[]> GetOnceAppliedAsync(
+        TopicPartition partition, byte[][] keys, TableReadOptions options, long appliedMin, CancellationToken cancellation) =>
+        GetInPartsAsync(partition, keys, options, appliedMin, Clock.GetTimestamp(), cancellation);
+
     /// <summary>One result per key, in order.</summary>
     public async Task<TableLookup[]> GetAsync(
-        string topic, (byte[] Key, int Partition)[] keys, TableReadOptions options, CancellationToken cancellation)
+        string topic, (byte[] Key, int Partition)[] keys, TableReadOptions options, OwnWrites ownWrites, CancellationToken cancellation)
     {
         long begin = Clock.GetTimestamp();
         var responses = new TableLookup[keys.Length];
@@ -46,9 +77,15 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
             .SelectMany(static p => p.Chunk(KeysMax).Select(some => (Partition: p.Key, Some: some)))
             .Select(async chunk =>
             {
-                TableLookup[] part = await GetInPartsAsync(
-                    new(topic, chunk.Partition), [.. chunk.Some.Select(i => keys[i].Key)], options, begin, cancellation)
-                        .ConfigureAwait(false);
+                var partition = new TopicPartition(topic, chunk.Partition);
+                byte[][] some = [.. chunk.Some.Select(i => keys[i].Key)];
+                long written = ownWrites(chunk.Partition, options);
+                TableLookup[] part = await GetInPartsAsync(partition, some, options, 0, begin, cancellation).ConfigureAwait(false);
+                if (part[0].Freshness.AppliedOffset < written)
+                {
+                    part = await GetOnceAppliedAsync(partition, some, options, written, cancellation).ConfigureAwait(false);
+                }
+
                 for (int i = 0; i < part.Length; i++)
                 {
                     responses[chunk.Some[i]] = part[i];
@@ -59,7 +96,11 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
 
     /// <summary>Reads all partitions, one after the other. When a server is lost it continues after the last key.</summary>
     public async IAsyncEnumerable<TableLookup> ScanAsync(
-        string topic, ReadOnlyMemory<byte> prefix, TableReadOptions options, [EnumeratorCancellation] CancellationToken cancellation)
+        string topic,
+        ReadOnlyMemory<byte> prefix,
+        TableReadOptions options,
+        OwnWrites ownWrites,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
         TopicMetadata known = await metadata.RefreshAsync(topic, cancellation).ConfigureAwait(false);
         for (int partition = 0; partition < known.Partitions.Count; partition++)
@@ -71,6 +112,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
                 Prefix = ByteString.CopyFrom(prefix.Span),
                 Linearizable = options.Linearizable,
                 AllowFollower = options.AllowFollowers,
+                AppliedOffsetMin = ownWrites(partition, options),
             };
             await foreach (TableLookup response in ScanOneAsync(request, options, cancellation).ConfigureAwait(false))
             {
@@ -120,25 +162,25 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
 
     /// <summary>Splits the keys in half while the response is too large. Only the server knows whether all values fit.</summary>
     private async Task<TableLookup[]> GetInPartsAsync(
-        TopicPartition partition, byte[][] keys, TableReadOptions options, long begin, CancellationToken cancellation)
+        TopicPartition partition, byte[][] keys, TableReadOptions options, long appliedMin, long begin, CancellationToken cancellation)
     {
         try
         {
-            return await FetchAsync(partition, keys, options, begin, cancellation).ConfigureAwait(false);
+            return await FetchAsync(partition, keys, options, appliedMin, begin, cancellation).ConfigureAwait(false);
         }
         catch (LogBrokerException e) when (e.Reason == ErrorCode.LimitExceeded && keys.Length > 1)
         {
             int half = keys.Length / 2;
-            TableLookup[] front = await GetInPartsAsync(partition, keys[..half], options, Clock.GetTimestamp(), cancellation)
+            TableLookup[] front = await GetInPartsAsync(partition, keys[..half], options, appliedMin, Clock.GetTimestamp(), cancellation)
                 .ConfigureAwait(false);
-            TableLookup[] back = await GetInPartsAsync(partition, keys[half..], options, Clock.GetTimestamp(), cancellation)
+            TableLookup[] back = await GetInPartsAsync(partition, keys[half..], options, appliedMin, Clock.GetTimestamp(), cancellation)
                 .ConfigureAwait(false);
             return [.. front, .. back];
         }
     }
 
     private async Task<TableLookup[]> FetchAsync(
-        TopicPartition partition, byte[][] keys, TableReadOptions options, long begin, CancellationToken cancellation)
+        TopicPartition partition, byte[][] keys, TableReadOptions options, long appliedMin, long begin, CancellationToken cancellation)
     {
         var request = new TableGetRequest
         {
@@ -146,6 +188,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
             Partition = partition.Partition,
             Linearizable = options.Linearizable,
             AllowFollower = options.AllowFollowers,
+            AppliedOffsetMin = appliedMin,
         };
         request.Keys.Add(keys.Select(static k => UnsafeByteOperations.UnsafeWrap(k)));
         var retry = new RetryState(this, partition, options, begin);
@@ -189,7 +232,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
         var lookups = new TableLookup[response.Entries.Count];
         for (int i = 0; i < lookups.Length; i++)
         {
-            lookups[i] = new TableLookup(request.Partition, response.Entries[i], freshness);
+            lookups[i] = new TableLookup(request.Partition, response.Entries[i], freshness, response.PartitionCount);
         }
 
         return lookups;
@@ -260,8 +303,6 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
             ? owner.Metadata.ReplicaOf(partition.Topic, partition.Partition)
             : owner.Metadata.LeaderOf(partition.Topic, partition.Partition))?.Server;
     }
-
-    private TimeProvider Clock => calls.Options.TimeProvider;
 
     private BrokerCalls Calls => calls;
 

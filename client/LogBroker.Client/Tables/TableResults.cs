@@ -1,15 +1,18 @@
 namespace LogBroker.Client;
 
-/// <summary>The read options of a table. By default the leader responds from a materialized table that may lag slightly.</summary>
+/// <summary>
+/// The read options of a table. By default the leader responds with all that was committed when the read arrived. An open transaction
+/// hides the later writes of other producers.
+/// </summary>
 public sealed record TableReadOptions
 {
     /// <summary>
     /// If true, the result reflects every write that was acknowledged before the call: the leader confirms its leadership with a majority
-    /// and waits for its table to catch up. Cannot be combined with <see cref="AllowFollowers"/>. Default false.
+    /// and waits for open transactions. Cannot be combined with <see cref="AllowFollowers"/>. Default false.
     /// </summary>
     public bool Linearizable { get; init; }
 
-    /// <summary>Allows reads from followers, preferably in the client's rack. Default false.</summary>
+    /// <summary>Allows reads from followers, preferably in the client's rack. They may lack the newest writes. Default false.</summary>
     public bool AllowFollowers { get; init; }
 
     /// <summary>

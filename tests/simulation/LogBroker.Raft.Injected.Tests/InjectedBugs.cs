@@ -11,7 +11,8 @@ namespace LogBroker.Raft.Injected.Tests;
 /// a table reports an offset that it has not applied; 106 conditions are checked before duplicates; 107 conditions do not see what is not
 /// committed yet; 108 a table is read while compaction has run ahead of it; 109 a coordinator that takes over knows the first commit of a
 /// partition that it has read, not the last; 110 a parked fetch gets no response when the log start moves; 111 a replica that kept records
-/// which the others lost in a power failure treats their truncation as a bug; 112 a stale data directory is accepted.
+/// which the others lost in a power failure treats their truncation as a bug; 112 a stale data directory is accepted;
+/// 113 a leader reads its table without waiting for what is committed.
 /// 131, 132 and 147 are the other halves of S31, S32 and S47: only the old voter set is counted; only the new voter set elects; a change is
 /// rolled back after a gap in the epochs.
 /// Of a recovery from a lost majority: 161 a lost directory is not fenced; 162 it forgets its fencing at a restart; 163 the least advanced

@@ -45,6 +45,7 @@ public sealed class InjectedBugTests
         { 110, "any", 2, 20 },
         { 111, "memory", 36, 135 },
         { 112, "copies", 4, 48 },
+        { 113, "tables", 1, 100 },
         { 29, "membership", 1, 40 },
         { 30, "membership", 1, 40 },
         { 31, "membership", 1, 40 },

@@ -1,3 +1,4 @@
+using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.TestKit;
 
@@ -5,7 +6,9 @@ namespace LogBroker.Simulator;
 
 /// <summary>
 /// Reads a key or a page of a compacted partition from the leader or any replica. A response must equal the fold of the log up to its
-/// offset. A linearizable one must include all earlier acknowledged writes and linearizable reads. Not thread-safe.
+/// offset. A linearizable one must include all earlier acknowledged writes and linearizable reads. An ordinary one from the
+/// leader must include all earlier acknowledged writes too, unless a later leader has committed or an open transaction hides them; if it
+/// names their end, then in any case. Not thread-safe.
 /// </summary>
 internal sealed class TableReader(Clients clients, Func<TopicPartition> anyPartition)
 {
@@ -53,6 +56,10 @@ internal sealed class TableReader(Clients clients, Func<TopicPartition> anyParti
         {
             Scan(partition, clients.Random.Next(2) == 0 ? key : null, isLinearizable);
         }
+        else if (!isLinearizable && clients.Random.Next(2) == 0)
+        {
+            GetFromLeader(partition, key, namesOwnWrites: clients.Random.Next(2) == 0);
+        }
         else
         {
             Get(partition, key, isLinearizable);
@@ -73,6 +80,41 @@ internal sealed class TableReader(Clients clients, Func<TopicPartition> anyParti
             }
 
             Offset applied = Take(partition, to, response.Value.Freshness, DueOf(partition, least, losses), isLinearizable);
+            CheckAny(partition, fold => Check(name, to, fold, key, response.Value.Entries[0], applied));
+        });
+    }
+
+    private void GetFromLeader(SimPartition partition, byte[] key, bool namesOwnWrites)
+    {
+        (TopicPartition name, int losses) = (partition.Name, partition.Losses);
+        NodeId to = PlaceOf(name, isForLeader: true);
+        Offset acknowledged = partition.AcknowledgedEnd;
+        Offset least = namesOwnWrites ? acknowledged : Offset.Min(acknowledged, partition.FirstOpen ?? acknowledged);
+        var request = new TableGet(name, [key]) { AppliedMin = namesOwnWrites ? acknowledged : Offset.Zero };
+        ValueTask<Result<TableGetResult>> Arrive(Broker broker)
+        {
+            bool isDeposed = broker.Hosted.Find(partition.Id)?.Replica?.View.Epoch < partition.Committed.Position.Epoch;
+            if (isDeposed && !namesOwnWrites)
+            {
+                least = Offset.Zero;
+            }
+
+            return broker.GetTable(request, CancellationToken.None);
+        }
+
+        clients.Request(_link, to, Arrive, (end, response) =>
+        {
+            if (TakeError(name, end, end == CallEnd.Responded ? response.Error : null))
+            {
+                return;
+            }
+
+            Offset applied = Take(partition, to, response.Value.Freshness, least: null, isLinearizable: false);
+            if (applied < DueOf(partition, least, losses))
+            {
+                throw new SimViolation("LeaderReadSeesCommitted", $"{name}: leader {to} shows {applied}, acknowledged before was {least}");
+            }
+
             CheckAny(partition, fold => Check(name, to, fold, key, response.Value.Entries[0], applied));
         });
     }
@@ -139,8 +181,8 @@ internal sealed class TableReader(Clients clients, Func<TopicPartition> anyParti
         check(folds[^1]);
     }
 
-    private NodeId PlaceOf(TopicPartition name, bool isLinearizable) =>
-        isLinearizable && _leaders.TryGetValue(name, out NodeId leader) ? leader : clients.Any();
+    private NodeId PlaceOf(TopicPartition name, bool isForLeader) =>
+        isForLeader && _leaders.TryGetValue(name, out NodeId leader) ? leader : clients.Any();
 
     /// <summary>The minimum offset for a linearizable read: all writes acknowledged and all such reads completed before it.</summary>
     private Offset LeastOf(SimPartition partition, bool isLinearizable)

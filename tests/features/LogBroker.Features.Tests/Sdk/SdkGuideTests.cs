@@ -395,7 +395,7 @@ public sealed partial class SdkGuideTests : IAsyncLifetime
         await client.Topics.EnsureAsync("stock", t => t.Config["cleanup.policy"] = "compact");
         await using var stock = client.OpenTable<string, long>("stock");
         await stock.PutAsync("apples", 5);
-        TableEntry<string, long> apples = await stock.GetAsync("apples", new TableReadOptions { Linearizable = true });
+        TableEntry<string, long> apples = await stock.GetAsync("apples");
         Console.WriteLine($"{apples.Value}, as of offset {apples.Freshness.AppliedOffset}");
         await foreach (TableEntry<string, long> entry in stock.ScanAsync("a"))
         {

@@ -28,6 +28,30 @@ public sealed class TableTests
         Assert.Equal(["a=", "c=4", "d=5"], await Scan(broker));
     }
 
+    /// <summary>Regression: the leader responded from a view that lacked an acknowledged write.</summary>
+    [Fact]
+    public async Task AViewThatLacksACommittedRecordServesNoRead()
+    {
+        RefusingTables? tables = null;
+        await using TestBroker broker = TestBroker.New();
+        broker.TablesAs = t => tables = new RefusingTables(t);
+        await broker.Open();
+        await broker.Create("t", 1, ("cleanup.policy", "compact"));
+        await broker.ProduceOk("t", 0, Keyed.Of(("a", "old")));
+        Assert.Equal(["a=old"], await Scan(broker));
+        var request = new TableGet(Table, ["a"u8.ToArray()]);
+        Assert.True(broker.Broker.GetTable(request, CancellationToken.None).AsTask().IsCompleted, "a quiet table needs no wait");
+
+        tables!.Refuses = true;
+        await broker.ProduceOk("t", 0, Keyed.Of(("a", "new")));
+        ValueTask<Result<TableGetResult>> requested = broker.Broker.GetTable(request, CancellationToken.None);
+        broker.Pump();
+        Assert.Equal(ErrorCode.Busy, (await requested).Error?.Code);
+
+        tables.Refuses = false;
+        Assert.Equal("new", Text((await Get(broker, "a")).Entries[0]));
+    }
+
     [Fact]
     public async Task AScanReturnsKeysInOrderByPrefixAfterAKeyAndInPages()
     {
