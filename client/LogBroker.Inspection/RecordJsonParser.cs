@@ -5,9 +5,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Inspection;
 
 /// <summary>
-/// Parses a record in the form of <see cref="RecordJson"/>. Fields may be missing or null; unknown ones are rejected. A value that is a
-/// JSON object, array, number or boolean is taken as its text. <c>topic</c> and <c>offset</c> are ignored; <c>timestampMs</c> becomes the
-/// record's time. Not thread-safe.
+/// Parses a record in the form of <see cref="RecordJson"/>. Fields may be null, and all but the value may be missing; unknown ones are
+/// rejected. A value that is a JSON object, array, number or boolean is taken as its text. <c>topic</c> and <c>offset</c> are ignored;
+/// <c>timestampMs</c> becomes the record's time. Not thread-safe.
 /// </summary>
 internal sealed class RecordJsonParser
 {
@@ -24,6 +24,9 @@ internal sealed class RecordJsonParser
 
     /// <summary>False ignores the field <c>partition</c>.</summary>
     public bool KeepsPartitions { get; init; }
+
+    /// <summary>True if the caller makes every record a tombstone. Otherwise a forgotten value must not delete its key.</summary>
+    public bool AllowsMissingValue { get; init; }
 
     /// <summary>The error for a key that a reader has decoded; null if the caller encodes keys again.</summary>
     public string? DecodedKeyRefusal { get; init; }
@@ -79,6 +82,7 @@ internal sealed class RecordJsonParser
         ReadOnlyMemory<byte>? key = null;
         bool hasKey = false;
         ReadOnlyMemory<byte>? value = null;
+        bool hasValue = false;
         int? partition = Defaults.Partition;
         long? timestampMs = null;
         bool isKeyDecoded = false;
@@ -130,6 +134,7 @@ internal sealed class RecordJsonParser
                     key = isKeyDecoded ? RawJson(ref json, line) : Bytes(ref json, line, name == "keyBase64");
                     break;
                 case "value" or "valueBase64":
+                    hasValue = true;
                     bool isString = name == "value" && !isValueDecoded && json.TokenType == JsonTokenType.String;
                     ValueTypes = ValueTypes with { IsString = isString };
                     value = isValueDecoded ? RawJson(ref json, line) : Bytes(ref json, line, name == "valueBase64");
@@ -144,6 +149,7 @@ internal sealed class RecordJsonParser
         }
 
         Expect(!json.Read(), "expected one object per line");
+        Expect(hasValue || AllowsMissingValue, "it has neither value nor valueBase64; to delete its key, write \"value\": null");
         if (headers is { Count: > Limits.HeadersPerRecordMax })
         {
             throw new FormatException($"it has {headers.Count} headers, and at most {Limits.HeadersPerRecordMax} can be written");

@@ -38,6 +38,7 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
     {
         Defaults = new ProducerRecord(template.Key, null) { Partition = template.Partition, Headers = template.Headers },
         KeepsPartitions = keepsPartitions,
+        AllowsMissingValue = template.IsTombstone,
         DecodedKeyRefusal = EncodesKeys ? null : "its key was decoded; add --key-schema SUBJECT, or consume without --decode",
         DecodedValueRefusal = EncodesValues ? null : "its value was decoded; add --schema SUBJECT, or consume without --decode",
     };

@@ -123,7 +123,7 @@ public sealed class DecodeCommandTests(DecodingBroker broker) : IClassFixture<De
         string export = (await broker.RunAsync($"consume {topic} --decode -o jsonl")).Output;
         Assert.EndsWith($"\"value\":{end}\n", export);
 
-        string asKey = export.Replace("\"key\":null,", "").Replace("\"value", "\"key");
+        string asKey = export.Replace("\"key\":null,", "").Replace("\"value", "\"key").Insert(1, "\"value\":null,");
         await broker.RunAsync($"produce {topic} -i jsonl --schema {topic}-value --key-schema {topic}-value", export + asKey);
         string[] stored = (await broker.RunAsync($"consume {topic} -f %k{{hex}}%v{{hex}}")).Output.TrimEnd().Split('\n');
         Assert.Equal([stored[0], stored[0], stored[0]], stored);

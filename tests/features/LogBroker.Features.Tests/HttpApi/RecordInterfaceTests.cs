@@ -18,6 +18,19 @@ public abstract class RecordInterfaceTests(ServerFixture fixture) : HttpScenario
         Assert.Equal(("k", "v"), (stored.Key, stored.Value));
     }
 
+    /// <summary>Regression: JavaScript drops a value that is undefined, and the record deleted its key.</summary>
+    [Theory]
+    [InlineData("""{"key":"k"}""")]
+    [InlineData("""{"key":"k","valueBase64":null}""")]
+    public async Task A_record_without_a_value_is_refused_and_an_exported_tombstone_is_not(string json)
+    {
+        string topic = await TopicAsync(1, "cleanup.policy=compact");
+        Assert.Contains("has neither value nor valueBase64", await WriteAsync(topic, json));
+        Assert.Null(await WriteAsync(topic, """{"key":"k","value":null}"""));
+        Assert.Null(await WriteAsync(topic, await ReadAsync(topic, "from=0")));
+        Assert.Equal([true, true], await Client.ReadAsync(topic, Position.Start, Position.End).Select(r => r.Value is null).ToListAsync());
+    }
+
     [Fact]
     public async Task A_huge_field_name_is_refused_by_its_size() =>
         Assert.Contains("a name of 4000000 bytes", await WriteAsync(await TopicAsync(), $$"""{"{{new string('n', 4_000_000)}}":1}"""));
@@ -40,7 +53,8 @@ public abstract class RecordInterfaceTests(ServerFixture fixture) : HttpScenario
         string[] keys = ["a", "b", "c", "d"];
         await using var other = Client.CreateProducer<string, string>(topic, options: new() { Partitioner = Crc32Partitioner.Instance });
         await Task.WhenAll(keys.Select(key => other.ProduceAsync(key, "active").AsTask()));
-        Assert.Null(await WriteAsync(topic, string.Join('\n', keys.Select(key => $$"""{"key":"{{key}}"}""")), "partitioner=crc32"));
+        IEnumerable<string> tombstones = keys.Select(key => $$"""{"key":"{{key}}","value":null}""");
+        Assert.Null(await WriteAsync(topic, string.Join('\n', tombstones), "partitioner=crc32"));
         await Assert.AllAsync(keys, async key => (await Http.GetAsync($"tables/{topic}?key={key}")).Fails(404, "UNKNOWN_KEY"));
     }
 

@@ -111,7 +111,7 @@ public sealed class CliRecordTests
     [InlineData("""{"value":"x"}""", null, "x")]
     [InlineData("""{"key":"k","value":{"a": [1, 2]}}""", "k", """{"a": [1, 2]}""")]
     [InlineData("""{"value":42}""", null, "42")]
-    [InlineData("""{"key":"k"}""", "k", null)]
+    [InlineData("""{"key":"k","value":null}""", "k", null)]
     [InlineData("""{"valueBase64":"AAE=","topic":"other","offset":7}""", null, "\0\u0001")]
     public async Task Short_hand_written_jsonl_is_accepted(string line, string? key, string? value)
     {
@@ -120,8 +120,18 @@ public sealed class CliRecordTests
         Assert.Null(record.Partition);
     }
 
+    [Fact]
+    public async Task With_the_tombstone_option_jsonl_needs_no_value()
+    {
+        var chunks = new ChunkReader(new MemoryStream("""{"key":"k"}"""u8.ToArray()), "\n"u8.ToArray());
+        var source = new JsonlRecordSource(chunks, new RecordTemplate { IsTombstone = true }, keepsPartitions: false);
+        ProducerRecord record = (await source.ReadAsync(None))!.Value;
+        Assert.Equal(("k", null), (Text(record.Key), Text(record.Value)));
+    }
+
     [Theory]
     [InlineData("nonsense")]
+    [InlineData("""{"key":"k"}""")]
     [InlineData("""{"valeu":"x"}""")]
     [InlineData("""{"value":"x"} {"value":"y"}""")]
     [InlineData("""["value"]""")]

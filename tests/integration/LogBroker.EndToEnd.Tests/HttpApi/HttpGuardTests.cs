@@ -89,7 +89,8 @@ public sealed class HttpGuardTests(ServerFixture fixture) : HttpScenario(fixture
         Http.Http.DefaultRequestHeaders.ExpectContinue = true;
         (await Http.PostAsync(raw, new string('x', (4 * MiB) + 1))).Fails(413, "Limits:MaxHttpBodyBytes");
         (await Http.PostAsync(raw, JsonContent.Create(new string('x', 4 * MiB)))).Fails(413, "Limits:MaxHttpBodyBytes");
-        (await Http.PostAsync($"topics/{topic}/records", string.Concat(Enumerable.Repeat("{}", 10_001)))).Fails(400, "10000 records");
+        string tooMany = string.Concat(Enumerable.Repeat("""{"value":1}""", 10_001));
+        (await Http.PostAsync($"topics/{topic}/records", tooMany)).Fails(400, "10000 records");
         (await Http.PostAsync(raw, new StringContent("x") { Headers = { ContentEncoding = { "gzip" } } })).Fails(415, "uncompressed");
 
         HttpResult largest = await Http.PostAsync(raw, new string('x', 4 * MiB));

@@ -56,6 +56,24 @@ public sealed class ConsoleRouterTests(ServerFixture fixture)
         Assert.False(await client.Topics.ListAsync(false, cancellation).AnyAsync(t => t.Name == "made-by-a-stranger", cancellation));
     }
 
+    [Fact]
+    public async Task A_record_without_a_value_is_no_tombstone()
+    {
+        CancellationToken cancellation = TestContext.Current.CancellationToken;
+        await using var client = new LogBrokerClient(fixture.Server.GrpcAddress);
+        await client.Topics.CreateAsync("needs-values", cancellationToken: cancellation);
+        using var http = new HttpClient();
+        async Task<HttpStatusCode> PostAsync(string value)
+        {
+            using var body = new StringContent($$"""{"key":"aw==",{{value}}"partition":0,"headers":[]}""", null, "application/json");
+            Uri write = fixture.Server.HttpUri("/console/api/record?topic=needs-values");
+            using HttpResponseMessage response = await http.PostAsync(write, body, cancellation);
+            return response.StatusCode;
+        }
+
+        Assert.Equal((HttpStatusCode.BadRequest, HttpStatusCode.OK), (await PostAsync(""), await PostAsync("\"value\":null,")));
+    }
+
     /// <summary>The connection used to close unannounced after such a response, so the client's next request on it failed.</summary>
     [Theory]
     [InlineData("/console/api/topic?topic=t", "text/plain", 2)]
