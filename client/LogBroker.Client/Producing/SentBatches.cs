@@ -1,3 +1,4 @@
+using System.Globalization;
 using LogBroker.Protocol;
 
 namespace LogBroker.Client;
@@ -130,8 +131,9 @@ internal sealed class SentBatches(
                 Fail(batch, _failures.RejectedOrUnknown(batch, error), SequenceRepair.NextEpoch);
                 core.Fence(error);
                 break;
-            case ErrorCode.OffsetMismatch or ErrorCode.KeyVersionMismatch when core.IsIdempotent:
-                // The broker checks for duplicates before it checks conditions, so an earlier attempt was not written either.
+            case ErrorCode.OffsetMismatch when HasPassed(batch.ExpectedOffset, error):
+            case ErrorCode.KeyVersionMismatch when HasPassed(batch.ExpectedKeyVersion, error):
+                // The broker checks for duplicates before it checks conditions, so no earlier attempt was written, and none can be now.
                 Fail(batch, _failures.Rejected(batch, error), SequenceRepair.Renumber);
                 break;
             case ErrorCode.OutcomeUnknown:
@@ -293,6 +295,14 @@ internal sealed class SentBatches(
         _inFlight.Clear();
         _resend.Clear();
     }
+
+    /// <summary>
+    /// True if a failed condition can never hold again, because offsets only grow. Any other may hold when an attempt without a response
+    /// arrives late: the log may reach the offset, or the key may be deleted.
+    /// </summary>
+    private static bool HasPassed(long? expected, LogBrokerException mismatch) => expected >= 0
+        && long.TryParse(mismatch.Details.GetValueOrDefault("actual"), CultureInfo.InvariantCulture, out long actual)
+        && actual > expected;
 
     private static bool IsAboutLeader(ErrorCode reason) =>
         reason is ErrorCode.NotLeader or ErrorCode.FencedEpoch or ErrorCode.UnknownEpoch or ErrorCode.ShuttingDown;

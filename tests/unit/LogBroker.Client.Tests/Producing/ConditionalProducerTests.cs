@@ -75,7 +75,7 @@ public sealed class ConditionalProducerTests
     }
 
     [Fact]
-    public async Task AConditionThatFailsAfterALostAttemptIsADefiniteFailure()
+    public async Task AConditionThatCanNeverHoldAgainIsADefiniteFailureAfterALostAttempt()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.OnBatch = (n, partition) =>
@@ -98,6 +98,39 @@ public sealed class ConditionalProducerTests
         Assert.Equal(ErrorCode.OffsetMismatch, refused.Reason);
         Assert.Equal(2, (await producer.ProduceAsync("t", ProducerFaultTests.Record(2, 0))).Offset);
         Assert.Equal(0, broker.EpochsBumped);
+    }
+
+    /// <summary>Regression: the failure was definite, although the lost attempt could still arrive when its condition held.</summary>
+    [Theory]
+    [Guarantee("An error means not written")]
+    [InlineData(ErrorCode.OffsetMismatch, 5, 1, ErrorCode.OutcomeUnknown)]
+    [InlineData(ErrorCode.KeyVersionMismatch, -1, 3, ErrorCode.OutcomeUnknown)]
+    [InlineData(ErrorCode.KeyVersionMismatch, 3, -1, ErrorCode.OutcomeUnknown)]
+    [InlineData(ErrorCode.KeyVersionMismatch, 3, 2, ErrorCode.OutcomeUnknown)]
+    [InlineData(ErrorCode.KeyVersionMismatch, 0, 3, ErrorCode.KeyVersionMismatch)]
+    public async Task AfterALostAttemptAConditionThatMayHoldAgainHasAnUnknownOutcome(
+        ErrorCode mismatch, long expected, long actual, ErrorCode reported)
+    {
+        await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
+        broker.Refusal = mismatch;
+        broker.ActualOfMismatch = actual;
+        broker.OnBatch = (n, _) => n switch
+        {
+            1 or 3 => BatchAction.Refuse,
+            2 => BatchAction.Disconnect,
+            _ => BatchAction.Serve,
+        };
+        await using LogBrokerClient client = Clients.Of(broker);
+        await using Producer producer = client.CreateProducer();
+        ProducerRecord plain = ProducerFaultTests.Record(0, 0) with { Key = "k"u8.ToArray() };
+        ProducerRecord conditional =
+            mismatch == ErrorCode.OffsetMismatch ? plain with { ExpectedOffset = expected } : plain with { ExpectedKeyVersion = expected };
+        async Task<ErrorCode> FailureAsync() =>
+            (await Assert.ThrowsAnyAsync<LogBrokerException>(async () => await producer.ProduceAsync("t", conditional))).Reason;
+
+        Assert.Equal(mismatch, await FailureAsync());
+        Assert.Equal(reported, await FailureAsync());
+        Assert.Equal(0, (await producer.ProduceAsync("t", plain)).Offset);
     }
 
     [Fact]

@@ -52,6 +52,9 @@ internal sealed partial class FakeBroker : IAsyncDisposable
     /// <summary>The error to return for refused batches.</summary>
     public ErrorCode Refusal { get; set; } = ErrorCode.Busy;
 
+    /// <summary>The offset that a failed condition reports; null for the partition's end.</summary>
+    public long? ActualOfMismatch { get; set; }
+
     public ErrorCode MissingPartitionError { get; set; } = ErrorCode.UnknownTopicOrPartition;
 
     /// <summary>While it is not null, acks wait for it.</summary>
@@ -386,6 +389,11 @@ internal sealed partial class FakeBroker : IAsyncDisposable
         if (receipt is not null)
         {
             ack.Receipt = new WireReceipt(receipt) { NextLeaderNodeId = NextLeader };
+        }
+        else if (error is ErrorCode.OffsetMismatch or ErrorCode.KeyVersionMismatch)
+        {
+            var details = new Dictionary<string, string> { ["actual"] = $"{ActualOfMismatch ?? partition.End}" };
+            ack.Error = StatusDetails.ToStatus(new BrokerError(error, "the condition does not hold") { Metadata = details });
         }
         else
         {
