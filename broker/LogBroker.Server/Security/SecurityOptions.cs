@@ -94,6 +94,11 @@ internal sealed record SecurityOptions
 
         bool authenticates = ListenerSecurity.AnyAuthenticates(config);
         string[] methods = authenticates ? MethodsOf(config, files, errors) : [];
+        if (files is not null)
+        {
+            files = files with { AuthenticatesClients = methods.Contains(Identity.ByCertificate) };
+        }
+
         string[] superUsers = IdentityConfig.SuperUsersOf(config);
         PrincipalMapping principals = IdentityConfig.MappingOf(config, errors);
         errors.AddRange(IdentityConfig.CheckIneffectiveKeys(config));

@@ -1,6 +1,7 @@
 using System.Net;
 using LogBroker.Protocol;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
 using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Server.Kafka;
@@ -15,7 +16,7 @@ internal sealed partial class InvalidRecordLog(ILogger log, TimeProvider time)
         if (error.Code == ErrorCode.InvalidRecord && _limiter.TryAcquire(out long suppressed))
         {
             string clientId = ShownValue.Of(call.Header.ClientId ?? "");
-            Refused(log, partition, clientId, call.Caller.Connection.Host, error.Message, suppressed);
+            Refused(log, partition, clientId, call.Caller.Connection.Host, SchemaMismatch.WithoutContent(error.Message), suppressed);
         }
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Errors;
 using LogBroker.Server.Search;
 using LogBroker.Storage;
 
@@ -182,8 +183,7 @@ internal sealed class SubjectCheck(TopicInfo topic, bool isKey, SchemaCatalog ca
                 + "register it there, or use a version of that subject";
     }
 
-    private string DoesNotFit(string schema, string mismatch) =>
-        $"the {Part} does not fit {schema}: {mismatch}; correct the {Part}, or register a version that it fits";
+    private string DoesNotFit(string schema, string mismatch) => SchemaMismatch.Describe(Part, schema, mismatch);
 
     private string NotParsed(SchemaId id) =>
         $"the {Part} needs schema {id}, which this broker cannot parse; register a new version under {AnySubject}";

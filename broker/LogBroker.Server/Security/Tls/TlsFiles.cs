@@ -21,9 +21,12 @@ internal sealed record TlsFiles(string Certificate, string Key, string CaFile)
 
     /// <summary>
     /// True when peers have separate TLS files. Only then is a root CA in an implicit CA file ignored because the system trusts it. Without
-    /// separate files the root stays trusted: it may be a company's root that all peers and clients depend on.
+    /// separate files it may be a company's root that all peers depend on.
     /// </summary>
     public bool IsForClientsOnly { get; init; }
+
+    /// <summary>True when a certificate of these CAs authenticates a client. A system root must then be named explicitly.</summary>
+    public bool AuthenticatesClients { get; init; }
 
     /// <summary>The content of the files, for change detection.</summary>
     /// <exception cref="InvalidDataException">One cannot be read.</exception>
@@ -37,6 +40,13 @@ internal sealed record TlsFiles(string Certificate, string Key, string CaFile)
         X509Certificate2Collection listed = CaFile.Length > 0 ? PemFiles.ReadCertificates(CaFile) : [];
         X509Certificate2[] systemCas = IsAuthorityImplicit ? [.. listed.Where(IsTrustedBySystem)] : [];
         X509Certificate2[] ignored = [.. systemCas.Where(ca => IsForClientsOnly || !ReachesRoot(ca, CertificateChecks.PolicyOf(listed)))];
+        if (AuthenticatesClients && systemCas.Except(ignored).FirstOrDefault() is { } root)
+        {
+            throw new InvalidDataException(
+                $"{CaFile} has {ShownValue.Of(root.Subject)}, which may be a public CA because the system trusts it, and any of its "
+                + "certificates would authenticate a client: name your own CA with --tls-ca, which may be this file");
+        }
+
         var material = new TlsMaterial(identity, [.. listed.Except(ignored)])
         {
             Warning = systemCas.Length == 0 ? null

@@ -27,12 +27,23 @@ public sealed class SystemRootTests : IDisposable
         Assert.Equal("User:admin", await PrincipalAsync(server));
     }
 
-    /// <summary>An upgrade must not lock out the clients of a company that has added its root to the system.</summary>
+    /// <summary>Regression: the node only warned, and every certificate of a public CA authenticated a client.</summary>
     [Fact]
-    public async Task A_system_root_issues_users_with_a_warning_in_a_configuration_of_the_released_version()
+    public async Task A_node_does_not_start_with_a_system_root_that_would_issue_users()
     {
-        await using ServerProcess server = await StartAsync();
-        Assert.Equal("User:admin", await PrincipalAsync(server));
+        string own = NodeFiles(Root);
+        string[] listeners = ["--grpc", "127.0.0.1:0", "--http", "127.0.0.1:0", "--kafka", "127.0.0.1:0"];
+        ProgramResult run = await ServerProcess.RunAsync(
+            ["--data-dir", _directory.File("data"), "--tls-dir", own, .. listeners], new() { ["SSL_CERT_FILE"] = own + "/ca.crt" });
+        Assert.NotEqual(0, run.ExitCode);
+        Assert.Contains("name your own CA with --tls-ca", run.Error);
+    }
+
+    [Fact]
+    public async Task A_system_root_only_gets_a_warning_where_clients_need_a_password()
+    {
+        await using ServerProcess server = await StartAsync("--Auth:Methods=password");
+        await Assert.ThrowsAnyAsync<LogBrokerException>(() => PrincipalAsync(server));
         await server.WaitForErrorAsync(line => line.Contains("It can issue any identity", StringComparison.Ordinal), TestClient.CallTime);
     }
 
