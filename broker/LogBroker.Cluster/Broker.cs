@@ -80,7 +80,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
         Defaults = defaults;
         var membership = new Membership(
             self, logs, peers, threads, directory, _changes, cluster, controller, () => _metadata.Start(null, default), defaults);
-        _topics = new TopicCommands(self, peers, threads, directory, _changes, cluster, controller, watches);
+        var loads = new LeaderLoads(self, peers, cluster, watches);
+        _topics = new TopicCommands(self, peers, threads, directory, _changes, cluster, controller, watches, loads.HasRecords);
         Access = new AccessCommands(cluster, controller);
         _leaderships = new Leaderships(self, peers, cluster, controller, watches);
 
@@ -90,7 +91,6 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _messages.On<CompactionMessage>((from, m) => CompactionWatermark.Receive(cluster.Hosted.Find(m.Partition)?.Replica, from, m));
 
         // Moves.
-        var loads = new LeaderLoads(self, peers, cluster, watches);
         var completed = new MoveCompletions(self, peers, threads, cluster, controller);
         Moves = new BrokerMoves(self, peers, cluster, controller, Features, loads, new MoveReports(self, peers, cluster, loads, watches));
         var moves = new MoveCompletionReporter(self, peers, threads, _changes, cluster, hosting, completed);

@@ -6,8 +6,13 @@ namespace LogBroker.Metadata;
 /// <summary>A topic with its partitions on this node. Immutable.</summary>
 internal sealed record HostedTopic(TopicInfo Info, HostedPartition[] Partitions)
 {
+    /// <summary>Misplaced keys matter only once the topic is compacted.</summary>
+    private IReadOnlyDictionary<string, string> ShownOverrides => Info.Config is { HasMisplacedKeys: true, IsCompacted: false }
+        ? Info.Overrides.Where(entry => entry.Key != TopicConfigKeys.MisplacedKeys).ToDictionary()
+        : Info.Overrides;
+
     public TopicDescription Describe() => new(
-        Info.Name, Info.Id, Info.ReplicationFactor, Info.Overrides, Info.Config, [.. Partitions.Select(p => p.Describe())])
+        Info.Name, Info.Id, Info.ReplicationFactor, ShownOverrides, Info.Config, [.. Partitions.Select(p => p.Describe())])
     {
         IgnoresCompressionType = Info.IgnoresCompressionType,
     };

@@ -50,6 +50,25 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
         }
     }
 
+    /// <summary>Whether any partition of a topic has a record; null if that depends on a leader that does not respond.</summary>
+    public async Task<bool?> HasRecords(HostedTopic topic, CancellationToken cancellation)
+    {
+        if (topic.Partitions.Any(p => p.Replica is { View.Serves: true } replica && !IsEmpty(replica)))
+        {
+            return true;
+        }
+
+        LoadResponses responses = await Query(onlyMoving: false, cancellation);
+        PartitionLoad?[] loads =
+            [.. topic.Partitions.Select(p => responses.Partitions.GetValueOrDefault(new PartitionId(topic.Info.Id, p.Index)))];
+        if (loads.Any(load => load is { IsEmpty: false }))
+        {
+            return true;
+        }
+
+        return loads.Contains(null) ? null : false;
+    }
+
     /// <summary>The size of a partition: as reported by its leader, else that of the local replica, else 0.</summary>
     public Func<PartitionId, long> SizesFrom(LoadResponses responses)
     {
@@ -101,5 +120,10 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
 
     private IEnumerable<PartitionLoad> LocalLoads(bool onlyMoving) => peers.All()
         .Where(r => r.View.Leader == self.Id && (!onlyMoving || r.Move is not null))
-        .Select(r => new PartitionLoad(r.Id, r.Log.SizeBytes, r.View.Serves && r.Progress.All(p => p.IsInSync), r.Move));
+        .Select(r => new PartitionLoad(r.Id, r.Log.SizeBytes, r.View.Serves && r.Progress.All(p => p.IsInSync), r.Move)
+        {
+            IsEmpty = IsEmpty(r),
+        });
+
+    private static bool IsEmpty(PartitionReplica replica) => replica.Context.KnownStart >= replica.Log.Bounds.End;
 }

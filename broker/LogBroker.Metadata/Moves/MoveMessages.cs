@@ -36,4 +36,8 @@ public sealed record LoadsReport(long Round, IReadOnlyList<PartitionLoad> Loads,
 /// <param name="Bytes">The size of its log.</param>
 /// <param name="IsInSync">True when all its voters are in sync.</param>
 /// <param name="Move">The progress of its reassignment; null if there is none.</param>
-public sealed record PartitionLoad(PartitionId Partition, long Bytes, bool IsInSync, MoveProgress? Move);
+public sealed record PartitionLoad(PartitionId Partition, long Bytes, bool IsInSync, MoveProgress? Move)
+{
+    /// <summary>True if it has no record, committed or not. Version 0.6.0 never reports that.</summary>
+    public bool IsEmpty { get; init; }
+}

@@ -60,6 +60,9 @@ public static class TopicConfigKeys
     /// <summary>The key that lists a topic's ids in the clusters that it was mirrored from.</summary>
     public const string MirrorOrigins = "mirror.origins";
 
+    /// <summary>The key that marks a topic that got more partitions while it had records. Version 0.6.0 keeps and ignores it.</summary>
+    public const string MisplacedKeys = "table.keys.misplaced";
+
     private const int MirrorOriginsCharsMax = 1_024;
 
     /// <summary>The longest string in a metadata record. Kafka has the same limit.</summary>
@@ -167,6 +170,10 @@ public static class TopicConfigKeys
         Flag("search.index",
             "true: each replica keeps an index of words, with which a search skips records. false: a search scans all of them.",
             c => c.HasSearchIndex, (c, v) => c with { HasSearchIndex = v }),
+        Flag(MisplacedKeys,
+            "true: keys may lie outside their partitions, so table reads and conditions on keys are refused. The broker sets it when a "
+            + "topic with records gets more partitions.",
+            c => c.HasMisplacedKeys, (c, v) => c with { HasMisplacedKeys = v }),
         .. ArchiveTopicKeys.All,
         .. SchemaTopicKeys.All,
         Integer("min.insync.replicas",
@@ -183,10 +190,10 @@ public static class TopicConfigKeys
     ];
 
     /// <summary>The keys that a user may want to set, although a topic's description lacks them until then.</summary>
-    public static IEnumerable<TopicConfigKey> Optional => ListedOnlyWhenSet.Where(k => !IsSetByMirror(k.Key));
+    public static IEnumerable<TopicConfigKey> Optional => ListedOnlyWhenSet.Where(k => !IsState(k.Key));
 
-    /// <summary>True for the keys that only <c>logbroker mirror</c> sets.</summary>
-    public static bool IsSetByMirror(string key) => key is MirrorSource or MirrorOrigins;
+    /// <summary>True for the keys that the broker or <c>logbroker mirror</c> sets.</summary>
+    public static bool IsState(string key) => key is MirrorSource or MirrorOrigins or MisplacedKeys;
 
     /// <summary>
     /// The effective configuration of <paramref name="overrides"/> on top of <paramref name="defaults"/>. All problems are reported

@@ -134,6 +134,24 @@ internal static class TopicChecks
         return topic with { Overrides = normalized, Config = config.Value };
     }
 
+    /// <summary>Null unless more partitions would map the keys of a table to partitions that lack their records.</summary>
+    public static BrokerError? CheckTableGrowth(TopicInfo topic, int partitions, bool? hasRecords)
+    {
+        if (!topic.Config.IsCompacted || topic.Config.IsMirror || hasRecords == false)
+        {
+            return null;
+        }
+
+        string compacted = $"topic {ShownValue.Of(topic.Name)} is compacted";
+        return hasRecords is null
+            ? new BrokerError(ErrorCode.Busy, $"{compacted}, and not all its leaders have reported whether it has records; try again")
+            : new BrokerError(
+                ErrorCode.InvalidPartitions,
+                $"partitions: {compacted} and has records, whose keys would map to other partitions with {partitions} in place of "
+                + $"{topic.PartitionCount}; create a topic with {partitions}, and run: "
+                + $"logbroker topic copy {topic.Name} NEW --repartition");
+    }
+
     /// <summary>Null if the name is free; the topic if this same request already created it; otherwise an error.</summary>
     public static Result<TopicInfo>? FindExisting(TopicInfo topic, TopicCatalog catalog)
     {

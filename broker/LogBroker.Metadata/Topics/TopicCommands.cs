@@ -10,7 +10,7 @@ namespace LogBroker.Metadata;
 /// </summary>
 internal sealed class TopicCommands(
     LocalNode self, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes, ClusterView cluster,
-    Controller controller, TickWatches watches)
+    Controller controller, TickWatches watches, Func<HostedTopic, CancellationToken, Task<bool?>> findRecords)
 {
     /// <summary>Implements <c>IBroker.CreateTopic</c>.</summary>
     public async ValueTask<Result<TopicDescription>> Create(CreateTopicCommand command, CancellationToken cancellation)
@@ -257,6 +257,12 @@ internal sealed class TopicCommands(
                 return refusal;
             }
 
+            bool? hasRecords = more > 0 ? await findRecords(found.Value, cancellation) : false;
+            if (command.ProtectsTables && TopicChecks.CheckTableGrowth(info, partitions, hasRecords) is { } losesKeys)
+            {
+                return losesKeys;
+            }
+
             if (validateOnly || more == 0)
             {
                 return found.Value.Describe();
@@ -268,7 +274,9 @@ internal sealed class TopicCommands(
                 return placed.Error;
             }
 
-            if (await controller.CommitAndHost([new MetadataRecord.PartitionsAdded(info.Id, partitions), .. placed.Value]) is { } error)
+            MetadataRecord[] marks = hasRecords == false || info.Config.HasMisplacedKeys ? [] : [MarkOfMisplacedKeys(info)];
+            var added = new MetadataRecord.PartitionsAdded(info.Id, partitions);
+            if (await controller.CommitAndHost([.. marks, added, .. placed.Value]) is { } error)
             {
                 return error;
             }
@@ -276,6 +284,10 @@ internal sealed class TopicCommands(
             ControlLog.TopicChanged(self.Log, topic, string.Create(CultureInfo.InvariantCulture, $"{partitions} partitions"));
             return cluster.Hosted.Find(topic)!.Describe();
         });
+
+    /// <summary>Also for a topic that is not compacted, because it may be later.</summary>
+    private static MetadataRecord.ConfigChanged MarkOfMisplacedKeys(TopicInfo topic) =>
+        new(topic.Id, new Dictionary<string, string>(topic.Overrides) { [TopicConfigKeys.MisplacedKeys] = "true" });
 
     /// <summary>Implements <c>IBroker.DeleteTopic</c>.</summary>
     public async ValueTask<Result<TopicId>> Delete(string topic, TopicId? id, bool validateOnly, CancellationToken cancellation) =>

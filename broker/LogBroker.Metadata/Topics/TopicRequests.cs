@@ -23,6 +23,9 @@ public sealed record AddPartitionsCommand(string Topic, int Partitions, bool Val
 {
     /// <summary>The replicas of each new partition, the preferred leader first; null leaves the choice to the controller.</summary>
     public IReadOnlyList<IReadOnlyList<NodeId>>? Replicas { get; init; }
+
+    /// <summary>True refuses a compacted topic with records, unless it is a mirror. Otherwise that topic ceases to be a table.</summary>
+    public bool ProtectsTables { get; init; }
 }
 
 /// <summary>A request to change a topic's configuration.</summary>

@@ -46,6 +46,7 @@ internal static class MoveTranslation
                 Partition = l.Partition.Index,
                 Bytes = l.Bytes,
                 InSync = l.IsInSync,
+                Empty = l.IsEmpty,
                 Move = l.Move is { } move ? ToWire(move) : null,
             }),
         },
@@ -53,11 +54,17 @@ internal static class MoveTranslation
 
     public static LoadsReport ToMessage(Wire.LoadsTold report) => new(
         report.Round,
-        [
-            .. PeerChecks.AtMost(report.Loads, "loads", LoadsReport.LoadsMax).Select(l => new PartitionLoad(
-                PeerTranslation.Partition(l.TopicId, l.Partition), Math.Max(0, l.Bytes), l.InSync, l.Move is null ? null : ToMove(l.Move))),
-        ],
+        [.. PeerChecks.AtMost(report.Loads, "loads", LoadsReport.LoadsMax).Select(ToLoad)],
         report.Last);
+
+    private static PartitionLoad ToLoad(Wire.LoadsTold.Types.Load load) => new(
+        PeerTranslation.Partition(load.TopicId, load.Partition),
+        Math.Max(0, load.Bytes),
+        load.InSync,
+        load.Move is null ? null : ToMove(load.Move))
+    {
+        IsEmpty = load.Empty,
+    };
 
     private static NodeId[] VotersOf(IReadOnlyCollection<int> nodes) => nodes.Count > 0 && nodes.Distinct().Count() == nodes.Count
         ? [.. PeerChecks.AtMost(nodes, "nodes", VoterLists.NodesMax).Select(PeerChecks.RequiredNode)]

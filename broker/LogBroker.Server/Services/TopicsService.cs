@@ -119,10 +119,11 @@ internal sealed class TopicsService(IBroker broker)
             : context.Refuse<DeleteTopicResponse>(result.Error);
     }
 
-    private async Task<Topic> AddPartitions(AddPartitionsRequest request, ServerCallContext context) =>
-        Respond(
-            await context.ChangesOf(broker).AddPartitions(new AddPartitionsCommand(request.Name, request.Partitions, request.ValidateOnly)),
-            context);
+    private async Task<Topic> AddPartitions(AddPartitionsRequest request, ServerCallContext context)
+    {
+        var command = new AddPartitionsCommand(request.Name, request.Partitions, request.ValidateOnly) { ProtectsTables = true };
+        return Respond(await context.ChangesOf(broker).AddPartitions(command), context);
+    }
 
     private async Task<DeleteRecordsResponse> DeleteRecords(DeleteRecordsRequest request, ServerCallContext context)
     {

@@ -92,6 +92,9 @@ public sealed record TopicConfig
     /// <summary>mirror.origins: the ids that the topic has in the clusters that it was mirrored from, separated by commas.</summary>
     public string MirrorOrigins { get; init; } = "";
 
+    /// <summary>table.keys.misplaced: true if partitions were added while the topic had records, so that keys map to others.</summary>
+    public bool HasMisplacedKeys { get; init; }
+
     /// <summary>segment.bytes: a segment is rolled before it grows beyond this.</summary>
     public int SegmentBytesMax { get; init; } = Limits.SegmentBytesDefault;
 

@@ -47,9 +47,9 @@ internal sealed class AppendConditions(PartitionReplica replica, ReplicaTable ta
     /// </summary>
     private BrokerError? CheckKeyVersion(in ProduceEntry entry, long expected, Offset next)
     {
-        if (!replica.Topic.Config.IsCompacted)
+        if (TableErrors.CheckIsTable(replica.Name, replica.LatestTopic.Config) is { } notATable)
         {
-            return TableErrors.NotATable(replica.Name);
+            return notATable;
         }
 
         using var memory = new RecordMemory();

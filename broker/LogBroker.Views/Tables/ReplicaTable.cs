@@ -48,9 +48,9 @@ internal sealed class ReplicaTable(PartitionReplica replica, TableHost host) : I
     /// <summary>Returns an error if this replica cannot serve table reads now, else null.</summary>
     public BrokerError? Refusal(bool allowsFollower)
     {
-        if (!replica.Topic.Config.IsCompacted)
+        if (TableErrors.CheckIsTable(replica.Name, replica.LatestTopic.Config) is { } notATable)
         {
-            return TableErrors.NotATable(replica.Name);
+            return notATable;
         }
 
         ReplicaView view = replica.View;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using LogBroker.Protocol;
+using LogBroker.Storage;
 using static LogBroker.Replication.PartitionErrors;
 
 namespace LogBroker.Views;
@@ -20,11 +21,13 @@ internal static class TableErrors
         ("expected", expected.ToString(CultureInfo.InvariantCulture)),
         ("actual", actual.ToString(CultureInfo.InvariantCulture)));
 
-    public static BrokerError NotATable(TopicPartition partition) => Named(
-        partition,
-        ErrorCode.NotATable,
-        $"topic {ShownValue.Of(partition.Topic)} is not compacted, so it has no newest record of a key; "
-            + "cleanup.policy must include compact");
+    /// <summary>Null if a topic can be read by key.</summary>
+    public static BrokerError? CheckIsTable(TopicPartition partition, TopicConfig config) => config switch
+    {
+        { IsCompacted: false } => NotATable(partition),
+        { HasMisplacedKeys: true } => MisplacedKeys(partition),
+        _ => null,
+    };
 
     public static BrokerError NotOneKey(TopicPartition partition, int records) => Named(
         partition,
@@ -43,4 +46,16 @@ internal static class TableErrors
             ("applied", freshness.Applied.ToString()),
             ("highWatermark", freshness.HighWatermark.ToString()));
     }
+
+    private static BrokerError MisplacedKeys(TopicPartition partition) => Named(
+        partition,
+        ErrorCode.InvalidPartitions,
+        $"topic {ShownValue.Of(partition.Topic)} got more partitions while it had records, so its keys may lie outside their partitions "
+            + $"(table.keys.misplaced); use a copy from: logbroker topic copy {partition.Topic} NEW --repartition");
+
+    private static BrokerError NotATable(TopicPartition partition) => Named(
+        partition,
+        ErrorCode.NotATable,
+        $"topic {ShownValue.Of(partition.Topic)} is not compacted, so it has no newest record of a key; "
+            + "cleanup.policy must include compact");
 }

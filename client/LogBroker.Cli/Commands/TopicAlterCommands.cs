@@ -88,7 +88,8 @@ internal static class TopicAlterCommands
             ],
             Details = "Records stay where they are, but their keys may map to other partitions from now on:\n"
                 + "order per key holds only among records written before, and among those written after.\n"
-                + "That is true of queues too: a key's next job can run before its unfinished ones.",
+                + "That is true of queues too: a key's next job can run before its unfinished ones.\n"
+                + "A compacted topic with records is refused: copy it with topic copy --repartition.",
             Run = async (context, ct) =>
             {
                 string topic = context.Arguments.GetRequiredValue(name);

@@ -26,6 +26,10 @@ internal sealed class TopicCopyCommand
     private readonly Option<bool> _repartition =
         Options.Switch("--repartition", null, "Repartition by key, for a target with a different partition count.");
 
+    private readonly Option<string?> _partitioner = Options.Choice(
+        "--partitioner", null, "NAME", "With --repartition: that of the topic's writers, murmur2 (Java; default), crc32 or fnv1a.",
+        [.. StockPartitioners.Names]);
+
     private readonly Option<bool> _alterTarget = Options.Switch(
         "--alter-target", null, "Add missing partitions, and temporarily lift limits that reject a record. Implied for a new target.");
 
@@ -43,8 +47,8 @@ internal sealed class TopicCopyCommand
             Arguments = { it._source, it._target },
             Options =
             {
-                it._range.From, it._range.Until, it._range.Partitions, it._follow, it._toProfile, it._toServers, it._repartition, it._rate,
-                it._compression, it._alterTarget, it._state, it._yes,
+                it._range.From, it._range.Until, it._range.Partitions, it._follow, it._toProfile, it._toServers, it._repartition,
+                it._partitioner, it._rate, it._compression, it._alterTarget, it._state, it._yes,
             },
             Examples =
             [
@@ -68,11 +72,18 @@ internal sealed class TopicCopyCommand
                 statePath is "" ? "--state needs the name of a file" : "--state keeps offsets, so it excludes a time in --until");
         }
 
+        bool repartitions = given.GetValue(_repartition);
+        if (!repartitions)
+        {
+            Options.RejectIfGiven(given, [_partitioner], "needs --repartition");
+        }
+
         RatePacer? pacer = given.GetValue(_rate) is { } rate ? new(RecordRate.Parse(rate).RecordsPerSecond, context.Host.Time) : null;
         var options = new ProducerOptions
         {
             Compression = ProduceCommand.CompressionOf(given.GetValue(_compression)),
             CompressOversizedRecords = true,
+            Partitioner = StockPartitioners.Find(given.GetValue(_partitioner)) ?? KeyPartitioner.Instance,
             DeliveryTimeout = context.Timeout ?? TimeSpan.FromMinutes(2),
         };
         CommandContext targetContext = (given.GetValue(_toServers) ?? given.GetValue(_toProfile)) is null
@@ -84,7 +95,7 @@ internal sealed class TopicCopyCommand
         TopicDescription source = await client.Topics.GetAsync(given.GetRequiredValue(_source), ct);
         var target = new CopyTarget(targetContext, targetClient, given.GetRequiredValue(_target))
         {
-            KeepsPartitions = !given.GetValue(_repartition),
+            KeepsPartitions = !repartitions,
             MayAlter = given.GetValue(_alterTarget),
         };
         if (statePath is not null && CopyState.Load(statePath, source.TopicId) is { TargetId: not null } state)
@@ -100,7 +111,13 @@ internal sealed class TopicCopyCommand
             Pacer = pacer,
             StatePath = statePath,
             Schemas = targetContext == context ? null : new CopiedSchemaCheck(context, client.Schemas, targetClient.Schemas),
+            Misplaced = repartitions && MisplacedRecords.MayBeCompacted(source) ? new(source, options.Partitioner) : null,
         };
+        if (run.Misplaced is not null && MisplacedRecords.IsMarked(source) && given.GetValue(_partitioner) is null)
+        {
+            await run.Misplaced.CheckPartitionerAsync(client, ct);
+        }
+
         await run.PlanAsync(ct);
         bool resumes = plan.Offsets.Count > 0;
         await target.PrepareAsync(source, (await client.Cluster.GetMetadataAsync(null, ct)).ClusterId, resumes || given.GetValue(_yes), ct);

@@ -19,6 +19,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     private readonly CopyProgress _progress = new();
     private readonly RecentRate _remaining = new(context.Host.Time);
     private readonly Lock _saveLock = new();
+    private (int Partition, long Offset)[] _starts = [];
     private CopyState? _saved;
     private long _offsetsToCopy;
     private CliException? _failure;
@@ -31,6 +32,9 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
 
     /// <summary>Null within one cluster.</summary>
     public CopiedSchemaCheck? Schemas { get; init; }
+
+    /// <summary>Null unless a compacted source is repartitioned.</summary>
+    public MisplacedRecords? Misplaced { get; init; }
 
     /// <summary>
     /// True if <c>--until</c> is a time. That filters records throughout the partition, so no offset expresses the progress.
@@ -84,6 +88,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
             _progress.AddPartition(partition, first);
         }
 
+        _starts = _progress.ResumePoint().Offsets;
         if (target.Id is null)
         {
             SaveState();
@@ -106,13 +111,12 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
         Task saving = ObserveAsync(SaveStateLoopAsync(ended.Token), stop);
         using (target.Context.Progress = ProgressLine.Start(context, ProgressState))
         {
-            List<Task> copying = [.. Readers(stop.Token).Select(reader => CopyAsync(reader, writer, stop.Token))];
-            if (plan.Until is null && CopiesAll)
+            await ObserveAsync(CopyMisplacedAsync(writer, stop.Token), stop);
+            if (!stop.IsCancellationRequested)
             {
-                copying.Add(CopyNewPartitionsAsync(source.Partitions.Count, writer, stop));
+                await CopyAllAsync(writer, stop);
             }
 
-            await Task.WhenAll(copying.Select(task => ObserveAsync(task, stop)));
             await stop.CancelAsync();
             if (await ProduceRun.FlushAsync(producer, ct))
             {
@@ -126,17 +130,48 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
         return Report([.. new[] { _failure, notRestored }.OfType<CliException>()], ct.IsCancellationRequested);
     }
 
+    private async Task CopyMisplacedAsync(CopyWriter writer, CancellationToken ct)
+    {
+        if (Misplaced is null)
+        {
+            return;
+        }
+
+        foreach (IAsyncEnumerable<ReadEvent> events in Readers(plan.Until ?? Position.End, ct))
+        {
+            await foreach (ReadEvent readEvent in events)
+            {
+                ct.ThrowIfCancellationRequested();
+                if (IsInRange(readEvent) && Misplaced.TryAdd(readEvent.Record))
+                {
+                    await WriteAsync(readEvent.Record, writer, ct);
+                }
+            }
+        }
+    }
+
+    private Task CopyAllAsync(CopyWriter writer, CancellationTokenSource stop)
+    {
+        List<Task> copying = [.. Readers(plan.Until, stop.Token).Select(reader => CopyAsync(reader, writer, stop.Token))];
+        if (plan.Until is null && CopiesAll)
+        {
+            copying.Add(CopyNewPartitionsAsync(source.Partitions.Count, writer, stop));
+        }
+
+        return Task.WhenAll(copying.Select(task => ObserveAsync(task, stop)));
+    }
+
     /// <summary>
     /// Creates one reader per start position. A position relative to the log end would move, so it is pinned to the planned offset. A start
     /// time is kept as a time, because it also filters records.
     /// </summary>
-    private IEnumerable<IAsyncEnumerable<ReadEvent>> Readers(CancellationToken ct)
+    private IEnumerable<IAsyncEnumerable<ReadEvent>> Readers(Position? until, CancellationToken ct)
     {
         bool isFromFixed = plan.From == Position.Start || plan.From.Kind == PositionKind.Timestamp;
-        ILookup<Position, int> partitions = _progress.ResumePoint().Offsets
+        ILookup<Position, int> partitions = _starts
             .ToLookup(p => isFromFixed && !plan.Offsets.ContainsKey(p.Partition) ? plan.From : Position.At(p.Offset), p => p.Partition);
         ReadOptions options = Reading with { PrefetchBytes = Math.Max(64 * 1024, PrefetchBytes / Math.Max(1, partitions.Count)) };
-        return partitions.Select(group => client.ReadEventsAsync([Topic], group.Key, plan.Until, [.. group], options, ct));
+        return partitions.Select(group => client.ReadEventsAsync([Topic], group.Key, until, [.. group], options, ct));
     }
 
     private async Task CopyAsync(IAsyncEnumerable<ReadEvent> events, CopyWriter writer, CancellationToken ct)
@@ -145,14 +180,9 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
         await foreach (ReadEvent readEvent in events)
         {
             ct.ThrowIfCancellationRequested();
-            if (readEvent.Kind == ReadEventKind.Record && !(IsBetweenTimes && readEvent.Record.TimestampMs < plan.From.Value))
+            if (IsInRange(readEvent) && Misplaced?.Contains(readEvent.Record) != true)
             {
-                if (Schemas is not null)
-                {
-                    await Schemas.CheckAsync(readEvent.Record, ct);
-                }
-
-                await writer.WriteAsync(readEvent.Record, ct);
+                await WriteAsync(readEvent.Record, writer, ct);
             }
             else if (readEvent.Kind == ReadEventKind.Truncated)
             {
@@ -163,9 +193,28 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
         }
     }
 
+    private bool IsInRange(in ReadEvent readEvent) =>
+        readEvent.Kind == ReadEventKind.Record && !(IsBetweenTimes && readEvent.Record.TimestampMs < plan.From.Value);
+
+    private async ValueTask WriteAsync(ConsumedRecord record, CopyWriter writer, CancellationToken ct)
+    {
+        if (Schemas is not null)
+        {
+            await Schemas.CheckAsync(record, ct);
+        }
+
+        await writer.WriteAsync(record, ct);
+    }
+
     private async Task CopyNewPartitionsAsync(int known, CopyWriter writer, CancellationTokenSource stop)
     {
         int[] added = await PartitionWatch.AddedAsync(context, client, Topic, known, stop.Token);
+        if (Misplaced is not null)
+        {
+            throw new CliException(
+                ExitCode.Conflict, $"topic {Topic} got more partitions, so the records before that must be copied first");
+        }
+
         await target.GrowAsync(Topic, known + added.Length, stop.Token);
         foreach (var partition in added)
         {
@@ -222,7 +271,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     {
         lock (_saveLock)
         {
-            string from = FromOf(_progress.ResumePoint().Offsets) + (CopiesAll ? ",start" : "");
+            string from = FromOf(ResumePoint().Offsets) + (CopiesAll ? ",start" : "");
             var state = new CopyState(source.TopicId, target.Id, from, target.MayAlter, target.Limits.Originals);
             if (StatePath is not null && state != _saved)
             {
@@ -232,13 +281,20 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
         }
     }
 
+    /// <summary>Until the second pass is past all misplaced records, only a run from the same start keeps the order of each key.</summary>
+    private ((int Partition, long Offset)[] Offsets, bool IsExact) ResumePoint()
+    {
+        ((int, long)[] offsets, bool isExact) = _progress.ResumePoint();
+        return Misplaced?.HasAnyFrom(offsets) == true ? (_starts, false) : (offsets, isExact);
+    }
+
     private static string FromOf((int Partition, long Offset)[] offsets) =>
         string.Join(',', offsets.Select(p => $"{p.Partition}={p.Offset}"));
 
     private ExitCode Report(CliException[] failures, bool isInterrupted)
     {
         TimeSpan elapsed = context.Host.Time.GetElapsedTime(_startedAt);
-        ((int, long)[] offsets, bool isExact) = _progress.ResumePoint();
+        ((int, long)[] offsets, bool isExact) = ResumePoint();
         string from = FromOf(offsets);
         long copied = _progress.Records;
         var outcome = new OutputRecord

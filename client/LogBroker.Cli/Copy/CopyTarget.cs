@@ -119,6 +119,7 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
         ILookup<bool, TopicConfigEntry> isCopied = source.Config
             .Where(c => !EnforcesSchemas(c))
             .Where(c => c.Key is not (MirrorsAdmin.SourceKey or MirrorsAdmin.OriginsKey))
+            .Where(c => c.Key != MisplacedRecords.ConfigKey || KeepsPartitions)
             .Where(c => c.Origin == ConfigOrigin.Topic || (c.Origin is ConfigOrigin.Broker or ConfigOrigin.Cluster && !isSameCluster))
             .ToLookup(c => c.Key is not (TargetLimits.TypeKey or TargetLimits.BeforeKey));
         TopicDescription created = await client.Topics.CreateAsync(
@@ -164,6 +165,15 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
         if (KeepsPartitions && (missing < 0 || (missing > 0 && !MayAlter)))
         {
             throw PartitionMismatch(source.Name, source.Partitions.Count, target.Partitions.Count);
+        }
+
+        if (KeepsPartitions && MisplacedRecords.IsMarked(source) && MisplacedRecords.MayBeCompacted(target)
+            && !MisplacedRecords.IsMarked(target))
+        {
+            throw new CliException(
+                ExitCode.Conflict,
+                $"topic {source.Name} has keys outside their partitions, which the table {name} would not find",
+                $"--repartition chooses each record's partition by its key; or set {MisplacedRecords.ConfigKey}=true on the target");
         }
 
         if (Limits.UsesAppendTime)

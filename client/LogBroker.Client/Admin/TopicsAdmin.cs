@@ -139,6 +139,7 @@ public sealed class TopicsAdmin
         CallAsync(TopicMethods.UpdateTopic, request, request.Name, isRepeatable: true, cancellation, isChange: !request.ValidateOnly));
 
     /// <summary>Increases the partition count to <paramref name="partitions"/>. Keys may then map to other partitions.</summary>
+    /// <exception cref="LogBrokerException">For example, the topic is compacted and has records.</exception>
     public Task<TopicDescription> AddPartitionsAsync(
         string name, int partitions, bool validateOnly = false, CancellationToken cancellationToken = default)
     {

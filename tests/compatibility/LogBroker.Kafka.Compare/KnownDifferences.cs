@@ -41,7 +41,7 @@ internal static class KnownDifferences
         new(@"only to see whether it would work: .*TopicId: id of trial \| -$", "a topic that is not made has no id"),
         new(@"^delete-topics \[lowest\] (it is gone|the same again): ",
             "whoever asks for a topic by name in this version has it made again, a moment sooner or later"),
-        new(@"Configs\[(durability|mirror\.(origins|source)|retention\.queues|search\.index|table\.ttl\.ms)\]",
+        new(@"Configs\[(durability|mirror\.(origins|source)|retention\.queues|search\.index|table\.(keys\.misplaced|ttl\.ms))\]",
             "keys of LogBroker that Kafka does not have"),
         new(@"Configs\[(confluent\.(key|value)\.[a-z.]+|schema\.content\.validation)\]", "Kafka enforces no schemas"),
         new(@"remote\.storage\.enable is set to 'true'", "a single node has an archive without a setting; Kafka needs a plug-in"),

@@ -84,7 +84,7 @@ internal sealed class AlterConfigsHandler(IBroker broker, ConsumerGroupConfigs c
         }
 
         // A tool that does not know mirror.source must not promote a mirror topic by leaving the key out.
-        string[] unset = [.. topic.Overrides.Keys.Where(k => !set.ContainsKey(k) && !TopicConfigKeys.IsSetByMirror(k))];
+        string[] unset = [.. topic.Overrides.Keys.Where(k => !set.ContainsKey(k) && !TopicConfigKeys.IsState(k))];
         return new AlterTopicCommand(topic.Name, set, unset, validateOnly);
     }
 }

@@ -20,8 +20,12 @@ internal static class KafkaTopicConfigs
             key.Documentation,
             IsReadOnly: false,
             overrides.ContainsKey(key.Key)
-                ? [new KafkaConfigSynonym(key.Key, key.Show(effective), KafkaConfigSource.Topic), .. DefaultsOf(key, defaults)]
+                ? [new KafkaConfigSynonym(key.Key, key.Show(effective), SourceOf(key)), .. DefaultsOf(key, defaults)]
                 : DefaultsOf(key, defaults)));
+
+    /// <summary>Tools that reconcile topics with a specification delete the topic's own settings, and MirrorMaker copies them.</summary>
+    private static KafkaConfigSource SourceOf(TopicConfigKey key) =>
+        key.Key == TopicConfigKeys.MisplacedKeys ? KafkaConfigSource.StaticBroker : KafkaConfigSource.Topic;
 
     private static KafkaConfigSynonym[] DefaultsOf(TopicConfigKey key, EffectiveDefaults defaults) => DefaultKeys.Of(key) is { } known
         ? KafkaDefaults.SynonymsOf(known, defaults)

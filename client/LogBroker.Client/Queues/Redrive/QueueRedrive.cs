@@ -144,9 +144,9 @@ internal sealed class QueueRedrive(LogBrokerClient client, QueueDefinition queue
             await table.GetAsync([0], options: null, cancellation).ConfigureAwait(false);
             return true;
         }
-        catch (LogBrokerException e) when (e.Reason == ErrorCode.NotATable)
+        catch (LogBrokerException e) when (e.Reason is ErrorCode.NotATable or ErrorCode.InvalidPartitions)
         {
-            return false;
+            return e.Reason == ErrorCode.InvalidPartitions; // a compacted topic with misplaced keys
         }
     }
 

@@ -1,4 +1,6 @@
 using LogBroker.Client;
+using LogBroker.Kafka;
+using LogBroker.KafkaWire;
 using LogBroker.Mirror.Promoting;
 using LogBroker.Mirror.Schemas;
 
@@ -25,6 +27,7 @@ public sealed class StandbyFeatureTests : StandbyScenario
         ["enforced schemas"] = test => test.EnforcedSchemasAsync(),
         ["a topic created again"] = test => test.RecreatedTopicAsync(),
         ["added partitions"] = test => test.AddedPartitionsAsync(),
+        ["a table with added partitions"] = test => test.GrownTableAsync(),
         ["trims"] = test => test.TrimsAsync(),
     };
 
@@ -278,6 +281,21 @@ public sealed class StandbyFeatureTests : StandbyScenario
         {
             await West.ProduceAsync("t -p 1", "later");
             Assert.Equal("added later", await West.WorkAsync("work", "t"));
+        };
+    }
+
+    private async Task<Func<Task>> GrownTableAsync()
+    {
+        await CreateAsync("-c cleanup.policy=compact", "a:1 b:1");
+        await using KafkaConnection kafka = await KafkaConnection.OpenAsync(East.Server.KafkaServers);
+        var request = new CreatePartitionsRequest { Topics = [new() { Name = "t", Count = 3 }], TimeoutMs = 30_000 };
+        Assert.Equal(0, (await kafka.RequestAsync<CreatePartitionsResponse>(request, 3)).Results[0].ErrorCode);
+        return async () =>
+        {
+            Assert.Equal(3, (await West.Client.Topics.GetAsync("t")).Partitions.Count);
+            Assert.Contains("topic copy t NEW --repartition", (await West.TryAsync("table get t a")).Error);
+            await West.RunAsync("topic copy t wide --repartition");
+            Assert.StartsWith("a\t1\t", await West.RunAsync("table get wide a"));
         };
     }
 

@@ -286,7 +286,7 @@ internal sealed class RollbackWorkload
         {
             ReadOnlyMemory<byte>[] requested = [.. some.Select(Convert.FromHexString)];
             var get = new TableGet(partition, requested) { Linearizable = true };
-            TableGetResult table = await _client.Request($"a read of the table {partition}", b => b.GetTable(get, CancellationToken.None));
+            TableGetResult table = await ReadTable(get);
             foreach ((string key, TableRecord shown) in some.Zip(table.Entries))
             {
                 ulong? value = shown.IsFound ? RecordId.HashOf(shown.Value.Span) : null;
@@ -295,6 +295,27 @@ internal sealed class RollbackWorkload
                     throw new SimViolation("TableIsFold", $"{partition}: key {key} is shown with offset {shown.Offset}, unlike in the log");
                 }
             }
+        }
+    }
+
+    /// <summary>The clients name their partitions, so more partitions have misplaced no key, and the refusal can be lifted.</summary>
+    private async Task<TableGetResult> ReadTable(TableGet get)
+    {
+        while (true)
+        {
+            TableGetResult? table = await _client.Request<TableGetResult?>($"a read of the table {get.Partition}", async broker =>
+            {
+                Result<TableGetResult> read = await broker.GetTable(get, CancellationToken.None);
+                TableGetResult? served = read.IsOk ? read.Value : null;
+                return read.Error is { Code: not ErrorCode.InvalidPartitions } error ? error : served;
+            });
+            if (table is not null)
+            {
+                return table;
+            }
+
+            var lift = new AlterTopicCommand(get.Partition.Topic, new Dictionary<string, string>(), [TopicConfigKeys.MisplacedKeys], false);
+            await _client.Request($"a change of topic {lift.Name}", b => b.AlterTopic(lift, CancellationToken.None));
         }
     }
 
