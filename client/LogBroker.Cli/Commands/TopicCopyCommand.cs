@@ -33,6 +33,9 @@ internal sealed class TopicCopyCommand
     private readonly Option<bool> _alterTarget = Options.Switch(
         "--alter-target", null, "Add missing partitions, and temporarily lift limits that reject a record. Implied for a new target.");
 
+    private readonly Option<bool> _noSchemas =
+        Options.Switch("--no-schemas", null, "Copy records even if their schema id means another schema in the target's cluster.");
+
     private readonly Option<string?> _state = Options.Text("--state", null, "FILE", "Save progress to this file, and resume from it.");
     private readonly Option<string?> _rate = ProduceCommand.RateOption();
     private readonly Option<string?> _compression = ProduceCommand.CompressionOption();
@@ -48,7 +51,7 @@ internal sealed class TopicCopyCommand
             Options =
             {
                 it._range.From, it._range.Until, it._range.Partitions, it._follow, it._toProfile, it._toServers, it._repartition,
-                it._partitioner, it._rate, it._compression, it._alterTarget, it._state, it._yes,
+                it._partitioner, it._rate, it._compression, it._alterTarget, it._noSchemas, it._state, it._yes,
             },
             Examples =
             [
@@ -110,7 +113,7 @@ internal sealed class TopicCopyCommand
         {
             Pacer = pacer,
             StatePath = statePath,
-            Schemas = targetContext == context ? null : new CopiedSchemaCheck(context, client.Schemas, targetClient.Schemas),
+            Schemas = targetContext == context || given.GetValue(_noSchemas) ? null : new(context, client.Schemas, targetClient.Schemas),
             Misplaced = repartitions && MisplacedRecords.MayBeCompacted(source) ? new(source, options.Partitioner) : null,
         };
         if (run.Misplaced is not null && MisplacedRecords.IsMarked(source) && given.GetValue(_partitioner) is null)

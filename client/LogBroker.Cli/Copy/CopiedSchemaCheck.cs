@@ -5,8 +5,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Warns once for each schema of the copied records that the target's cluster lacks or knows as another. An id that the source's registry
-/// does not know is ignored: it is from another registry, or only looks like an id. Thread-safe.
+/// Stops the copy before a record whose schema id the target's cluster knows as another schema, and warns once for each that it lacks. An
+/// id that the source's registry does not know is ignored: it is from another registry, or only looks like an id. Thread-safe.
 /// </summary>
 internal sealed class CopiedSchemaCheck(CommandContext context, SchemasAdmin source, SchemasAdmin target)
 {
@@ -15,26 +15,40 @@ internal sealed class CopiedSchemaCheck(CommandContext context, SchemasAdmin sou
 
     private const string Hint = "copy the schemas with 'logbroker schema import' or 'logbroker mirror run'";
 
-    private readonly HashSet<SchemaId> _seen = [];
+    private readonly Dictionary<SchemaId, Task> _comparisons = [];
     private int _unknownIds;
 
-    /// <summary>Completes at once, unless the record has a schema that no earlier one had.</summary>
+    /// <summary>Completes at once, unless a schema of the record is not compared yet.</summary>
+    /// <exception cref="CliException">The target would decode the record wrongly.</exception>
     public async ValueTask CheckAsync(ConsumedRecord record, CancellationToken ct)
     {
-        if (FindNew(record.Key, record.Headers, SchemaFrame.KeyHeader, isSkipped: _unknownIds >= UnknownIdsMax) is { } key)
+        await CheckAsync(IdOf(record.Key, record.Headers, SchemaFrame.KeyHeader), UnknownIdsMax, ct);
+        await CheckAsync(IdOf(record.Value, record.Headers, SchemaFrame.ValueHeader), 2 * UnknownIdsMax, ct);
+    }
+
+    /// <summary>The readers of other partitions wait for a comparison in flight too.</summary>
+    private Task CheckAsync(SchemaId? found, int unknownIdsMax, CancellationToken ct)
+    {
+        if (found is not { } id)
         {
-            await CompareAsync(key, ct);
+            return Task.CompletedTask;
         }
 
-        if (FindNew(record.Value, record.Headers, SchemaFrame.ValueHeader, isSkipped: _unknownIds >= 2 * UnknownIdsMax) is { } value)
+        lock (_comparisons)
         {
-            await CompareAsync(value, ct);
+            if (!_comparisons.TryGetValue(id, out Task? comparison) && _unknownIds < unknownIdsMax)
+            {
+                comparison = CompareAsync(id, ct);
+                _comparisons.Add(id, comparison);
+            }
+
+            return comparison ?? Task.CompletedTask;
         }
     }
 
-    private SchemaId? FindNew(ReadOnlyMemory<byte>? bytes, IReadOnlyList<RecordHeader> headers, string headerName, bool isSkipped)
+    private static SchemaId? IdOf(ReadOnlyMemory<byte>? bytes, IReadOnlyList<RecordHeader> headers, string headerName)
     {
-        if (bytes is not { } some || isSkipped)
+        if (bytes is not { } some)
         {
             return null;
         }
@@ -48,15 +62,7 @@ internal sealed class CopiedSchemaCheck(CommandContext context, SchemasAdmin sou
             }
         }
 
-        if (!SchemaFrame.TryRead(some.Span, header.GetValueOrDefault().Span, out SchemaFrame frame))
-        {
-            return null;
-        }
-
-        lock (_seen)
-        {
-            return _seen.Add(frame.Id) ? frame.Id : null;
-        }
+        return SchemaFrame.TryRead(some.Span, header.GetValueOrDefault().Span, out SchemaFrame frame) ? frame.Id : null;
     }
 
     private async Task CompareAsync(SchemaId id, CancellationToken ct)
@@ -73,13 +79,18 @@ internal sealed class CopiedSchemaCheck(CommandContext context, SchemasAdmin sou
             }
             else if (!SchemaLookup.IsSame(stored, original.Definition, original.Guid))
             {
-                context.Info($"warning: records have schema {id}, which the target knows as another schema and decodes wrongly");
+                throw new CliException(
+                    ExitCode.Conflict,
+                    $"the next records have schema {id}, which the target knows as another schema and would decode wrongly",
+                    "pipe consume --decode -o jsonl into produce -i jsonl --schema SUBJECT, or copy the bytes with --no-schemas");
             }
         }
-        catch (LogBrokerException e)
+        catch (LogBrokerException e) when (e.Reason == ErrorCode.NotAuthorized)
         {
-            Interlocked.Add(ref _unknownIds, UnknownIdsMax);
-            context.Info($"warning: records seem to have schema {id}, which could not be looked up: {e.Message}");
+            throw new CliException(
+                ErrorText.ExitOf(e),
+                $"the next records seem to have schema {id}, which cannot be compared with the target's: {e.Message}",
+                "grant the permission, or copy the bytes with --no-schemas");
         }
     }
 }

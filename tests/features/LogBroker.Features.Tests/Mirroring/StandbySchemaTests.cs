@@ -147,7 +147,12 @@ public sealed class StandbySchemaTests : StandbyScenario
         Assert.Empty(await West.Client.Schemas.ListSubjectsAsync());
 
         await West.RegisterAsync("refunds-value", "Refund", "cents", "account");
-        Assert.Contains("records have schema 1, which the target knows as another", await TopicCopyAsync(West, "second"));
+        string copy = $"topic copy payments second --to-servers {West.Server.Servers}";
+        CliRun stopped = await East.TryAsync(copy);
+        Assert.Contains("records have schema 1, which the target knows as another", stopped.Error);
+        Assert.Equal((4, ""), (stopped.ExitCode, await West.RunAsync("consume second")));
+        await East.RunAsync(copy + " --no-schemas");
+        Assert.Equal("0", await West.RunAsync("consume second -f %o"));
 
         Site equal = await StartSiteAsync();
         await equal.RunAsync("schema import " + East.Server.RegistryUrls);
