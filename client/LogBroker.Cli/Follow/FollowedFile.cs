@@ -17,20 +17,22 @@ internal sealed class FollowedFile : InputStream
 
     private readonly CommandContext _context;
     private readonly string _path;
+    private readonly RotatedFiles _rotated;
     private SafeFileHandle _file;
-    private bool _isCopy;
     private bool _hasEnded;
     private bool _isInLeadingZeros;
 
     /// <param name="context">Provides the clock and stderr.</param>
     /// <param name="path">The path to follow. After a rotation it refers to a new file.</param>
+    /// <param name="rotated">Its rotated versions.</param>
     /// <param name="file">The file to read; the stream closes it.</param>
     /// <param name="isText">True skips the leading zeros left by a writer that keeps its position in a truncated file.</param>
     /// <param name="oldBytes">The bytes that predate the run. No read spans their end: see <see cref="IsPastOldBytes"/>.</param>
-    public FollowedFile(CommandContext context, string path, SafeFileHandle file, bool isText, long oldBytes)
+    public FollowedFile(CommandContext context, string path, RotatedFiles rotated, SafeFileHandle file, bool isText, long oldBytes)
     {
         _context = context;
         _path = path;
+        _rotated = rotated;
         _file = file;
         _isInLeadingZeros = isText;
         OldBytes = oldBytes;
@@ -44,6 +46,9 @@ internal sealed class FollowedFile : InputStream
 
     /// <summary>With <c>-i csv</c>: the header of the previous file, until the reader finds one in this file.</summary>
     public CsvHeader? Header { get; set; }
+
+    /// <summary>True for a file that nobody appends to, so that the stream ends at its end.</summary>
+    public bool IsCopy { get; set; }
 
     /// <summary>True from the first read that asks for more than <see cref="OldBytes"/>.</summary>
     public bool IsPastOldBytes { get; private set; }
@@ -61,50 +66,8 @@ internal sealed class FollowedFile : InputStream
         }
     }
 
-    /// <summary>Opens the rotated version of a file: a sibling with a similar name that matches the fingerprint.</summary>
-    public static (SafeFileHandle File, string Name)? OpenRotated(string path, FileFingerprint mark)
-    {
-        foreach (FileInfo other in Siblings(path).OrderByDescending(f => f.LastWriteTimeUtc))
-        {
-            try
-            {
-                SafeFileHandle? file = Open(other.FullName);
-                if (file is not null && mark.Matches(file))
-                {
-                    return (file, other.Name);
-                }
-
-                file?.Dispose();
-            }
-            catch (UnauthorizedAccessException)
-            {
-                // Another user's file.
-            }
-        }
-
-        return null;
-    }
-
-    /// <summary>Lists the rotated files written after this one, which the reader has missed. Call it at the end of the file.</summary>
-    public string[] MissedRotations() => _isCopy || !Fingerprint.Matches(_file) ? [] :
-    [
-        .. Siblings(_path).Where(f => f.LastWriteTimeUtc > File.GetLastWriteTimeUtc(_file)).Select(f => f.Name)
-            .Where(name => IsNumbered(name, _path)).Order(),
-    ];
-
-    /// <summary>Lists the rotated files (this name plus a number or date, perhaps compressed) written since a time, oldest first.</summary>
-    public static List<FileInfo> RotatedSince(string path, DateTime time) =>
-    [
-        .. Siblings(path).Where(f => f.LastWriteTimeUtc >= time).OrderBy(f => f.LastWriteTimeUtc).Where(f =>
-            IsNumbered(f.Extension is ".gz" or ".bz2" or ".xz" or ".zst" or ".zip" ? f.Name[..^f.Extension.Length] : f.Name, path)),
-    ];
-
-    /// <summary>True for app.log.1 and app.log-20260214. False for app2.log, which may be another writer's.</summary>
-    public static bool IsSurelyRotated(string name, string path)
-    {
-        string own = Path.GetFileName(path);
-        return IsNumbered(name, path) && name.StartsWith(own, StringComparison.Ordinal) && name[own.Length] is '.' or '-';
-    }
+    /// <summary>Opens the rotated file that follows this one; null if there is none. Call it at the end of the file.</summary>
+    public RotatedFile? OpenNextRotated() => Fingerprint.Matches(_file) ? _rotated.OpenNext(_file, Fingerprint) : null;
 
     /// <summary>Waits one poll interval.</summary>
     public static Task PauseAsync(CommandContext context, CancellationToken ct) => Task.Delay(PollInterval, context.Host.Time, ct);
@@ -140,7 +103,7 @@ internal sealed class FollowedFile : InputStream
             {
                 IsPastOldBytes = true;
                 polls = HasSuccessor() ? polls + 1 : 0;
-                _hasEnded = _isCopy || (polls > QuietPolls && !TryContinueInReplacement());
+                _hasEnded = IsCopy || (polls > QuietPolls && !TryContinueInReplacement());
                 await PauseAsync(_context, cancellationToken).ConfigureAwait(false);
             }
         }
@@ -152,18 +115,6 @@ internal sealed class FollowedFile : InputStream
     {
         _file.Dispose();
         base.Dispose(disposing);
-    }
-
-    private static bool IsNumbered(string name, string path) =>
-        name.Where(char.IsLetter).SequenceEqual(Path.GetFileName(path).Where(char.IsLetter));
-
-    private static IEnumerable<FileInfo> Siblings(string path)
-    {
-        var followed = new FileInfo(path);
-        string stem = Path.GetFileNameWithoutExtension(path);
-        return (followed.Directory is { Exists: true } directory ? directory.EnumerateFiles() : [])
-            .Where(f => f.Name.StartsWith(stem, StringComparison.Ordinal) && f.Name != followed.Name)
-            .Where(f => f is { Exists: true, Length: > 0, LinkTarget: null });
     }
 
     /// <summary>Counts the leading zero bytes to skip. Fewer than four at the file's start are kept, as UTF-16 text may have one.</summary>
@@ -216,20 +167,20 @@ internal sealed class FollowedFile : InputStream
     /// </summary>
     private bool WasRotated()
     {
-        (SafeFileHandle File, string Name)? rotated = OpenRotated(_path, Fingerprint);
-        rotated?.File.Dispose();
+        RotatedFile? rotated = _rotated.Find(Fingerprint);
+        rotated?.Handle.Dispose();
         return rotated?.Name.Count(char.IsDigit) > Path.GetFileName(_path).Count(char.IsDigit);
     }
 
     /// <summary>Handles truncation. If the file was copied first (copytruncate), continues with the unread rest in the copy.</summary>
     private void ContinueInCopy()
     {
-        if (!_isCopy && OpenRotated(_path, Fingerprint) is var (copy, name))
+        if (!IsCopy && _rotated.Find(Fingerprint) is var (copy, name))
         {
             _context.Info($"{_path} was truncated; its rest is read from {name}");
             _file.Dispose();
             _file = copy;
-            _isCopy = true;
+            IsCopy = true;
         }
         else
         {
@@ -239,22 +190,21 @@ internal sealed class FollowedFile : InputStream
     }
 
     /// <summary>
-    /// True if another, non-empty file is now at the path. While that file is empty, the writer may not have switched yet.
+    /// True if another, non-empty file is now at the path, or was rotated since. Until then the writer may not have switched yet.
     /// </summary>
     private bool HasSuccessor()
     {
         try
         {
             using SafeFileHandle? atPath = Open(_path);
-            if (atPath is null)
+            long length = atPath is null ? 0 : RandomAccess.GetLength(atPath);
+            if (length == 0)
             {
-                return false;
+                return Fingerprint.Bytes > 0 && _rotated.HasAnyAfter(File.GetLastWriteTimeUtc(_file));
             }
 
-            long length = RandomAccess.GetLength(atPath);
-            return length > 0
-                && (length != Fingerprint.Bytes || !Fingerprint.Matches(atPath)
-                    || File.GetLastWriteTimeUtc(atPath) != File.GetLastWriteTimeUtc(_file));
+            return length != Fingerprint.Bytes || !Fingerprint.Matches(atPath!)
+                || File.GetLastWriteTimeUtc(atPath!) != File.GetLastWriteTimeUtc(_file);
         }
         catch (UnauthorizedAccessException) when (new FileInfo(_path) is { Exists: true, Length: 0 })
         {

@@ -24,6 +24,9 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
     /// <summary>The settings of the run.</summary>
     public FollowPlan Plan => plan;
 
+    /// <summary>True if a rotated file could not be read, or the file of the saved state is gone.</summary>
+    public bool HasMissedFiles { get; private set; }
+
     /// <summary>The position after the last enqueued record; null before the first. Thread-safe.</summary>
     public FollowState? Checkpoint
     {
@@ -38,6 +41,8 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
             }
         }
     }
+
+    private RotatedFiles Rotated => field ??= new(plan.Path, (name, why) => OnMissed($"{plan.Path}: not read: {name}: {why}"));
 
     /// <summary>Marks the last record read as enqueued.</summary>
     public void MarkEnqueued()
@@ -104,14 +109,7 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
 
         if (record is null && error is null)
         {
-            if (_file!.MissedRotations() is [_, ..] missed)
-            {
-                context.Info($"warning: {plan.Path} may have been rotated more than once; not read: {string.Join(", ", missed)}");
-            }
-
-            SwitchTo(await OpenAsync(ct).ConfigureAwait(false), 0, Inherited(_file.Header));
-            _skipped = 0;
-            context.Info($"reading {plan.Path} from its start again");
+            await SwitchToNextAsync(_file!.OpenNextRotated, Inherited(_file!.Header), ct).ConfigureAwait(false);
             return null;
         }
 
@@ -157,55 +155,65 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
         }
 
         bool isSame = state.Mark.Bytes > 0 && file is not null && state.Mark.Matches(file);
+        DateTime savedAt = File.GetLastWriteTimeUtc(plan.StatePath!);
 
         // With no records, the fingerprint covers nothing or only a header, so it matches the next file too.
         bool isAmbiguous = state.Records == 0 && (isSame || state.Mark.Bytes == 0);
-        var rest = isAmbiguous ? OpenRotatedSince(state.Mark) : null;
+        RotatedFile? rest = isAmbiguous ? Rotated.OpenFirstSince(savedAt) : null;
         if (!isAmbiguous && !isSame)
         {
-            rest = FollowedFile.OpenRotated(plan.Path, state.Mark);
+            rest = Rotated.Find(state.Mark) ?? Rotated.FindCompressed(state.Mark);
         }
 
-        if (rest is var (rotated, name))
+        CsvHeader? header = state.Header is { IsInherited: true } ? state.Header : null;
+        if (rest is not null)
         {
-            context.Info($"{plan.Path} was rotated meanwhile; its rest is read from {name} first");
+            context.Info($"{plan.Path} was rotated meanwhile; its rest is read from {rest.Name} first");
             file?.Dispose();
-            file = rotated;
-            isSame = true;
-        }
-
-        if (isSame)
-        {
+            SwitchTo(rest.Handle, state.Mark.Matches(rest.Handle) ? state.OldBytes : 0, header, rest.IsCompressed);
             _skipped = state.Records;
-            SwitchTo(file!, state.OldBytes, state.Header is { IsInherited: true } ? state.Header : null);
-            return;
         }
-
-        if (state.Mark.Bytes > 0)
+        else if (isSame)
         {
-            context.Info($"warning: the file that {plan.StatePath} tracks is gone; lines added to it since the last run are not sent");
+            SwitchTo(file!, state.OldBytes, header);
+            _skipped = state.Records;
         }
-
-        SwitchTo(file ?? await OpenAsync(ct).ConfigureAwait(false), 0, Inherited(state.Header));
+        else if (isAmbiguous)
+        {
+            SwitchTo(file ?? await OpenAsync(ct).ConfigureAwait(false), 0, Inherited(state.Header));
+        }
+        else
+        {
+            file?.Dispose();
+            OnMissed($"the file that {plan.StatePath} tracks is gone; lines added to it since the last run are not sent");
+            await SwitchToNextAsync(() => Rotated.OpenFirstSince(savedAt), Inherited(state.Header), ct).ConfigureAwait(false);
+        }
     }
 
-    /// <summary>Opens the first rotated file that is newer than the state file and matches the fingerprint. Warns of the others.</summary>
-    private (SafeFileHandle File, string Name)? OpenRotatedSince(FileFingerprint mark)
+    /// <summary>Continues with the next rotated file, or else with the file at the path.</summary>
+    private async Task SwitchToNextAsync(Func<RotatedFile?> openRotated, CsvHeader? header, CancellationToken ct)
     {
-        bool Fits(FileInfo other)
+        // Opened first: a file that is rotated in between is then found among the rotated ones.
+        SafeFileHandle? atPath = FollowedFile.Open(plan.Path);
+        if (openRotated() is { } rotated)
         {
-            using SafeFileHandle? opened = FollowedFile.Open(other.FullName);
-            return opened is not null && mark.Matches(opened);
+            atPath?.Dispose();
+            context.Info($"{plan.Path} was rotated more than once; reading {rotated.Name}");
+            SwitchTo(rotated.Handle, 0, header, rotated.IsCompressed);
+        }
+        else
+        {
+            SwitchTo(atPath ?? await OpenAsync(ct).ConfigureAwait(false), 0, header);
+            context.Info($"reading {plan.Path} from its start again");
         }
 
-        List<FileInfo> since = FollowedFile.RotatedSince(plan.Path, File.GetLastWriteTimeUtc(plan.StatePath!));
-        FileInfo? first = since.Find(f => FollowedFile.IsSurelyRotated(f.Name, plan.Path) && Fits(f));
-        if (since.Where(f => f != first).Select(f => f.Name).ToArray() is [_, ..] missed)
-        {
-            context.Info($"warning: {plan.Path} may have been rotated since the last run; not read: {string.Join(", ", missed)}");
-        }
+        _skipped = 0;
+    }
 
-        return first is not null && FollowedFile.Open(first.FullName) is { } file ? (file, first.Name) : null;
+    private void OnMissed(string message)
+    {
+        HasMissedFiles = true;
+        context.Error(message, null);
     }
 
     private async Task<SafeFileHandle> OpenAsync(CancellationToken ct)
@@ -226,10 +234,10 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
         }
     }
 
-    private void SwitchTo(SafeFileHandle file, long oldBytes, CsvHeader? header)
+    private void SwitchTo(SafeFileHandle file, long oldBytes, CsvHeader? header, bool isCopy = false)
     {
         _file?.Dispose();
-        _file = new FollowedFile(context, plan.Path, file, plan.IsText, oldBytes) { Header = header };
+        _file = new FollowedFile(context, plan.Path, Rotated, file, plan.IsText, oldBytes) { Header = header, IsCopy = isCopy };
         _records = read(_file);
         _count = 0;
     }

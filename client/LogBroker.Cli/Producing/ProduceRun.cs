@@ -200,7 +200,7 @@ internal sealed class ProduceRun(
         if (isInterrupted)
         {
             WriteResumeHint(summary);
-            return ExitCode.Interrupted;
+            return _followed is { HasMissedFiles: true } ? ExitCode.Partial : ExitCode.Interrupted;
         }
 
         bool isGood = summary.Failure is null && badInput is null;

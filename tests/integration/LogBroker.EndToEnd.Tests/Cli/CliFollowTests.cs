@@ -1,3 +1,5 @@
+using System.IO.Compression;
+using System.Text;
 using System.Text.RegularExpressions;
 using LogBroker.Cli;
 
@@ -72,7 +74,48 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
         File.WriteAllText(Log, "n;id\ne;5\n");
         Follow(options);
         await Arrived("1 2 3 4 5", "%k");
-        Assert.Contains("is gone", (await Interrupt()).Error);
+        Assert.Contains("is gone", (await Interrupt(exitCode: 8)).Error);
+    }
+
+    /// <summary>Regression: the files between the first and the newest got only a warning.</summary>
+    [Theory]
+    [InlineData(1, "app.log.3", "app.log.2", "app.log.1")]
+    [InlineData(0, "app.log.10", "app.log.9", "app.log.8")]
+    [InlineData(1, "app.log.3.gz", "app.log.2.gz", "app.log.1")]
+    [InlineData(1, "app-1.log", "app-2.log.gz", "app-3.log")]
+    public async Task All_rotated_files_are_read_oldest_first(int secondsApart, params string[] names)
+    {
+        File.WriteAllText(Log, "1\n");
+        Follow("--state", State);
+        await Arrived("1");
+        await Interrupt();
+
+        DateTime time = DateTime.UtcNow.AddMinutes(-1);
+        Write("app.log.99", "sent long ago\n", time.AddDays(-1));
+        Write("app2.log", "another writer's\n", time.AddSeconds(1));
+        string[] texts = ["1\n2\n", "3\n", "4\n"];
+        for (int i = 0; i < names.Length; i++)
+        {
+            Write(names[i], texts[i], time.AddSeconds(i * secondsApart));
+        }
+
+        File.WriteAllText(Log, "5\n");
+        Follow("--state", State);
+        await Arrived("1 2 3 4 5");
+        await Interrupt();
+    }
+
+    [Fact]
+    public async Task A_file_that_is_compressed_at_its_rotation_is_not_read_again()
+    {
+        File.WriteAllText(Log, "1\n");
+        Follow();
+        await Arrived("1");
+        Write("app.log.1.gz", "1\n", DateTime.UtcNow.AddSeconds(1));
+        File.Delete(Log);
+        File.WriteAllText(Log, "2\n");
+        await Arrived("1 2");
+        await Interrupt();
     }
 
     [Fact]
@@ -178,7 +221,7 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
         Follow("--state", State, "-i", input);
         await Arrived(first);
         await Arrived($"{first} {second}");
-        Assert.Contains("not read: app.log.2.gz\n", (await Interrupt()).Error);
+        Assert.Contains("not read: app.log.2.gz", (await Interrupt(exitCode: 8)).Error);
     }
 
     [Fact]
@@ -208,16 +251,27 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
         await Arrived("1 2 1");
     }
 
+    private void Write(string name, string text, DateTime time)
+    {
+        using (FileStream file = File.Create(_directory.File(name)))
+        using (Stream stream = name.EndsWith(".gz", StringComparison.Ordinal) ? new GZipStream(file, CompressionMode.Compress) : file)
+        {
+            stream.Write(Encoding.UTF8.GetBytes(text));
+        }
+
+        File.SetLastWriteTimeUtc(_directory.File(name), time);
+    }
+
     private void Follow(params string[] options) => _running =
         CliRun.With(["produce", _topic, "--follow", Log, .. options], environment: broker.Environment, interrupted: _interrupted.Token);
 
-    private async Task<CliRun> Interrupt()
+    private async Task<CliRun> Interrupt(int exitCode = 130)
     {
         await _interrupted.CancelAsync();
         CliRun run = await _running!;
         _interrupted.Dispose();
         _interrupted = new CancellationTokenSource();
-        Assert.Equal(130, run.ExitCode);
+        Assert.Equal(exitCode, run.ExitCode);
         return run;
     }
 
