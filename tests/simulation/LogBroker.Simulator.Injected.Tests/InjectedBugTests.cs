@@ -36,16 +36,16 @@ public sealed class InjectedBugTests
         { 101, "groups", 3, 10 },
         { 102, "groups", 1, 20 },
         { 103, "groups", 1, 10 },
-        { 104, "tables", 66, 174 },
-        { 105, "tables", 2, 516 },
+        { 104, "tables", 48, 174 },
+        { 105, "tables", 3, 516 },
         { 106, "tables", 1, 20 },
         { 107, "tables", 3, 10 },
-        { 108, "tables", 12, 117 },
+        { 108, "tables", 13, 117 },
         { 109, "groups", 1, 20 },
         { 110, "any", 2, 20 },
         { 111, "memory", 36, 135 },
         { 112, "copies", 4, 48 },
-        { 113, "tables", 1, 100 },
+        { 113, "tables", 28, 100 },
         { 29, "membership", 1, 40 },
         { 30, "membership", 1, 40 },
         { 31, "membership", 1, 40 },
@@ -54,7 +54,7 @@ public sealed class InjectedBugTests
         { 132, "membership", 1, 40 },
         { 33, "membership", 1, 40 },
         { 34, "membership", 6, 40 },
-        { 35, "membership", 428, 819 },
+        { 35, "membership", 412, 819 },
         { 37, "membership", 2, 40 },
         { 38, "membership", 1, 40 },
         { 39, "membership", 5, 40 },
@@ -105,7 +105,7 @@ public sealed class InjectedBugTests
     [InlineData(801, 2, "SnapshotIsReplay")]
     [InlineData(901, 19, "LastCopyIsKept")]
     [InlineData(902, 25, "LastCopyIsKept")]
-    [InlineData(907, 16, "NoWrongByte")]
+    [InlineData(907, 19, "NoWrongByte")]
     [Guarantee("An accident on one node deletes nothing")]
     public void ASeedOfTheDefaultMixFindsTheBug(int script, int first, string invariant)
     {
