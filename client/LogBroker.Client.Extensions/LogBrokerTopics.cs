@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 
 namespace LogBroker.Client.Extensions;
@@ -44,13 +43,16 @@ public static class LogBrokerTopics
     public static IServiceCollection AddLogBrokerProducer<TKey, TValue>(
         this IServiceCollection services, string topic, string? serviceKey = null)
     {
-        Add<IProducer<TKey, TValue>>(
-            services,
-            new Source(topic, serviceKey),
-            c => c.Provider.GetRequiredKeyedService<TopicProducer<TKey, TValue>>(topic).In(c.Provider),
-            ServiceLifetime.Transient);
-        services.TryAddKeyedSingleton(topic, (root, _) => new TopicProducer<TKey, TValue>(new ClusterServices(root, serviceKey), topic));
-        return services;
+        if (!TryRegister<IProducer<TKey, TValue>>(services, new Source(topic, serviceKey)))
+        {
+            return services;
+        }
+
+        return services
+            .AddKeyedSingleton(topic, (root, _) => new TopicProducer<TKey, TValue>(new ClusterServices(root, serviceKey), topic))
+            .AddSingleton(root => root.GetRequiredKeyedService<TopicProducer<TKey, TValue>>(OnlyTopic<IProducer<TKey, TValue>>(root)))
+            .AddKeyedTransient(topic, (provider, _) => provider.GetRequiredKeyedService<TopicProducer<TKey, TValue>>(topic).In(provider))
+            .AddTransient(static provider => provider.GetRequiredService<TopicProducer<TKey, TValue>>().In(provider));
     }
 
     /// <summary>Registers an <see cref="ITable{TKey, TValue}"/> that writes through the application's one <see cref="Producer"/>.</summary>
@@ -91,25 +93,30 @@ public static class LogBrokerTopics
             c => (IGroupConsumer<TKey, TValue>)c.Provider.GetRequiredKeyedService<IConsumer<TKey, TValue>>(topic));
     }
 
-    private static IServiceCollection Add<TService>(
-        IServiceCollection services, Source source, Func<ClusterServices, TService> make,
-        ServiceLifetime lifetime = ServiceLifetime.Singleton)
-        where TService : class
+    private static IServiceCollection Add<TService>(IServiceCollection services, Source source, Func<ClusterServices, TService> make)
+        where TService : class => TryRegister<TService>(services, source)
+        ? services.AddKeyedSingleton(source.Topic, (provider, _) => make(new ClusterServices(provider, source.Cluster)))
+            .AddSingleton(static provider => provider.GetRequiredKeyedService<TService>(OnlyTopic<TService>(provider)))
+        : services;
+
+    /// <summary>Notes the topic of a service. False if the same service is registered already.</summary>
+    private static bool TryRegister<TService>(IServiceCollection services, Source source)
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentException.ThrowIfNullOrEmpty(source.Topic, "topic");
         Source? known = Find<TService>(services, source.Topic);
-        if (known is not null)
+        if (known is null)
         {
-            return known == source ? services : throw new InvalidOperationException(
+            services.AddSingleton(new Registered<TService>(source));
+        }
+        else if (known != source)
+        {
+            throw new InvalidOperationException(
                 $"an {NameOf(typeof(TService))} for topic {source.Topic} is registered already, with another group or cluster; "
                 + "make the second one with the LogBrokerClient");
         }
 
-        services.AddSingleton(new Registered<TService>(source));
-        services.Add(new(typeof(TService), source.Topic, (provider, _) => make(new ClusterServices(provider, source.Cluster)), lifetime));
-        services.Add(new(typeof(TService), ResolveSingle<TService>, lifetime));
-        return services;
+        return known is null;
     }
 
     private static Source? Find<TService>(IServiceCollection services, string topic) =>
@@ -117,11 +124,10 @@ public static class LogBrokerTopics
             .OfType<Registered<TService>>().Select(static r => r.Source).FirstOrDefault(s => s.Topic == topic);
 
     /// <summary>Throws if several are registered: the container would pick the last, and records would go to the wrong topic.</summary>
-    private static TService ResolveSingle<TService>(IServiceProvider provider)
-        where TService : class
+    private static string OnlyTopic<TService>(IServiceProvider provider)
     {
         string[] topics = [.. provider.GetServices<Registered<TService>>().Select(static r => r.Source.Topic)];
-        return topics is [var only] ? provider.GetRequiredKeyedService<TService>(only) : throw new InvalidOperationException(
+        return topics is [var only] ? only : throw new InvalidOperationException(
             $"an {NameOf(typeof(TService))} is registered for each of the topics {string.Join(", ", topics)}; "
             + $"choose one with [FromKeyedServices(\"{topics[0]}\")]");
     }

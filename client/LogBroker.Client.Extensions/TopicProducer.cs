@@ -16,7 +16,7 @@ internal sealed class TopicProducer<TKey, TValue>
     }
 
     /// <summary>The view for a service scope, or for the root provider.</summary>
-    public Producer<TKey, TValue> In(IServiceProvider provider)
+    public IProducer<TKey, TValue> In(IServiceProvider provider)
     {
         Producer producer = ScopeProducers.Of(provider, _shared.Untyped);
         return producer == _shared.Untyped ? _shared : producer.For<TKey, TValue>(_shared.Topic, _keys, _values);
