@@ -24,7 +24,7 @@ internal sealed class ScopeProducers
             ? producer
             : provider.GetRequiredService<ScopeProducers>().FindOrAdd(producer);
 
-    private Producer FindOrAdd(Producer producer)
+    public Producer FindOrAdd(Producer producer)
     {
         lock (_lock)
         {
