@@ -32,8 +32,9 @@ internal sealed class HandlerRun
         _budget = new PendingBudget(options, batchCall is null ? 1 : options.BatchSize, () => Core.Fetcher.WakeReader());
         _deadLetters = new DeadLetterWriter(client);
         var slots = new HandlerSlots(options);
-        bool runsAhead = batchCall is null && options is { OnFailure: FailurePolicy.DeadLetter, ExactlyOnce: false };
-        _earlyCalls = runsAhead && options.Order != HandlingOrder.None ? new EarlyCalls(slots, call) : null;
+        bool runsAhead = batchCall is null
+            && options is { OnFailure: FailurePolicy.DeadLetter, ExactlyOnce: false, Order: not HandlingOrder.None };
+        _earlyCalls = runsAhead ? new EarlyCalls(slots, call) : null;
         _attempts = new RecordAttempts(client, consumer, options, slots, call, _deadLetters, _earlyCalls);
         _batches = batchCall is null ? null : new(client.Calls, consumer.GroupId, options, slots, _budget, batchCall, _attempts);
         _consumer = client.CreateConsumer(consumer with

@@ -28,7 +28,7 @@ internal sealed class UncommittedResults(PendingBudget budget)
             Reserve(BytesOf(results));
             if (_latest is not null)
             {
-                Index(offset, results);
+                AddToIndex(_latest, offset, results);
             }
         }
     }
@@ -43,7 +43,7 @@ internal sealed class UncommittedResults(PendingBudget budget)
                 _latest = [];
                 foreach ((long offset, HandlerResult[] results) in _byOffset)
                 {
-                    Index(offset, results);
+                    AddToIndex(_latest, offset, results);
                 }
             }
 
@@ -82,12 +82,9 @@ internal sealed class UncommittedResults(PendingBudget budget)
             {
                 _byOffset.Remove(at);
                 Reserve(-BytesOf(results));
-                foreach (HandlerResult result in _latest is null ? [] : results)
+                if (_latest is not null)
                 {
-                    if (result.Key is { } key && _latest!.GetValueOrDefault(key).Offset == at)
-                    {
-                        _latest!.Remove(key);
-                    }
+                    RemoveFromIndex(_latest, at, results);
                 }
             }
         }
@@ -105,13 +102,24 @@ internal sealed class UncommittedResults(PendingBudget budget)
 
     private static long BytesOf(HandlerResult[] results) => results.Sum(static result => OverheadBytes + result.Record.Bytes);
 
-    private void Index(long offset, HandlerResult[] results)
+    private static void AddToIndex(Dictionary<TableKey, (long Offset, HandlerResult Result)> latest, long offset, HandlerResult[] results)
     {
         foreach (HandlerResult result in results)
         {
-            if (result.Key is { } key && _latest!.GetValueOrDefault(key).Offset <= offset)
+            if (result.Key is { } key && latest.GetValueOrDefault(key).Offset <= offset)
             {
-                _latest![key] = (offset, result);
+                latest[key] = (offset, result);
+            }
+        }
+    }
+
+    private static void RemoveFromIndex(Dictionary<TableKey, (long Offset, HandlerResult Result)> latest, long at, HandlerResult[] results)
+    {
+        foreach (HandlerResult result in results)
+        {
+            if (result.Key is { } key && latest.GetValueOrDefault(key).Offset == at)
+            {
+                latest.Remove(key);
             }
         }
     }
