@@ -2,7 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Queues;
 
-/// <summary>Tests the records of one scan against a filter. Not thread-safe. Rule numbers refer to docs/internals/registry.md.</summary>
+/// <summary>
+/// Tests the records of one scan against a filter. A record also matches if the result depends on a field that cannot be decoded;
+/// <see cref="IRecordMatcher.DecodingProblem"/> then has the reason. Not thread-safe. Rule numbers refer to docs/internals/registry.md.
+/// </summary>
 public interface IScanFilter : IRecordMatcher, IDisposable
 {
     /// <summary>

@@ -33,6 +33,18 @@ internal sealed class FieldWatch(IRecordMatcher matcher, IEnumerable<SearchCondi
 
     public bool Matches(in RecordParts record)
     {
+        Watch(record);
+        return matcher.Matches(record);
+    }
+
+    public bool? MatchesWithout(in RecordParts record, SchemaParts undecoded)
+    {
+        Watch(record);
+        return matcher.MatchesWithout(record, undecoded);
+    }
+
+    private void Watch(in RecordParts record)
+    {
         foreach (FieldPresence field in _unseen)
         {
             if (field.Matches(record))
@@ -40,8 +52,6 @@ internal sealed class FieldWatch(IRecordMatcher matcher, IEnumerable<SearchCondi
                 OnSeen(field);
             }
         }
-
-        return matcher.Matches(record);
     }
 
     private void OnSeen(FieldPresence field)

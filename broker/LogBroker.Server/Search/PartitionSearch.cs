@@ -92,6 +92,7 @@ internal sealed class PartitionSearch(
         var filter = new BatchFilter(matcher, new RecordRange(_step.From, _step.Until, firstMs, lastMs), mayKeep)
         {
             Count = _counts is null ? null : _counts.Add,
+            CountsUndecided = true,
         };
         BrokerError? error = filter.Look(batches.Bytes.Span);
         if (_backward is null || filter.Next >= _until)
@@ -99,6 +100,12 @@ internal sealed class PartitionSearch(
             Pending.Batches = UnsafeByteOperations.UnsafeWrap(filter.Kept);
             Pending.RecordsSearched += filter.Records;
             Pending.BytesSearched += filter.Bytes;
+            Pending.RecordsUndecoded += filter.Undecided;
+            if (Pending.DecodingProblem.Length == 0 && filter.FirstUndecided is (Offset offset, string problem))
+            {
+                Pending.DecodingProblem = $"offset {offset} of {_partition}: {problem}";
+            }
+
             _bytesSearched += filter.Bytes;
             _hasMatches = _hasMatches || !filter.Kept.IsEmpty;
             var first = new RecordBatch(batches.Bytes.Span);

@@ -6,7 +6,10 @@ using LogBroker.Queues;
 
 namespace LogBroker.Server.Search;
 
-/// <summary>Evaluates the filters of readers, groups and queues. A filter matches what a search for it finds. Thread-safe.</summary>
+/// <summary>
+/// Evaluates the filters of readers, groups and queues. A filter matches what a search for it finds, and the records that the search
+/// cannot decide (I15). Thread-safe.
+/// </summary>
 internal sealed class RecordFilters(IBroker broker, SchemaDecoders decoders)
 {
     private readonly ConditionalWeakTable<SearchExpression, IRecordMatcher> _matchers = [];
@@ -17,7 +20,7 @@ internal sealed class RecordFilters(IBroker broker, SchemaDecoders decoders)
         IRecordMatcher matcher = _matchers.GetValue(query, static q => SearchPlan.MatcherOf(q, ignoresCase: false));
         return query.Leaves.All(static leaf => leaf.Conditions.Any(static field => field.Part == SearchPart.Header))
             ? new HeaderFilter(matcher)
-            : new DecodingFilter(matcher, broker.Schemas, decoders);
+            : new DecodingFilter(matcher, DecodingMatcher.PartsOf(query.Conditions), broker.Schemas, decoders);
     }
 
     /// <summary>Tests only headers, so it needs no schema. It has no prefilter, which would read the values.</summary>
@@ -42,14 +45,18 @@ internal sealed class RecordFilters(IBroker broker, SchemaDecoders decoders)
         private readonly DecodingMatcher _matcher;
         private SchemaId? _unknown;
 
-        public DecodingFilter(IRecordMatcher matcher, ISchemas schemas, SchemaDecoders decoders)
+        public DecodingFilter(IRecordMatcher matcher, SchemaParts withFields, ISchemas schemas, SchemaDecoders decoders)
         {
             _schemas = schemas;
             _catalogAtStart = schemas.Catalog;
-            _matcher = new DecodingMatcher(matcher, decoders) { OnLookup = OnLookup };
+            _matcher = new DecodingMatcher(matcher, decoders, withFields) { OnLookup = OnLookup };
         }
 
         public long DecodedBytes => _matcher.DecodedBytes;
+
+        public bool IsUndecided => _matcher.IsUndecided;
+
+        public string? DecodingProblem => _matcher.DecodingProblem;
 
         public bool MayMatch(ReadOnlySpan<byte> records) => _matcher.MayMatch(records);
 

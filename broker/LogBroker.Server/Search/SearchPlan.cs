@@ -16,6 +16,9 @@ internal sealed record SearchPlan(IRecordMatcher Matcher, WordFilter? Words, IRe
     /// <summary>The conditions and the fields before a colon; <c>in</c> is replaced by its alternatives.</summary>
     public IReadOnlyList<SearchCondition> Fields { get; private init; } = [];
 
+    /// <summary>The parts of a record whose JSON fields are tested after decoding.</summary>
+    public SchemaParts PartsWithFields { get; private init; }
+
     /// <summary>Says why records with a schema may not have matched; null if they are searched as their author expects.</summary>
     public string? SchemaNote { get; private init; }
 
@@ -88,6 +91,7 @@ internal sealed record SearchPlan(IRecordMatcher Matcher, WordFilter? Words, IRe
             decodes)
         {
             Fields = fields,
+            PartsWithFields = decodes ? DecodingMatcher.PartsOf(fields) : SchemaParts.None,
             SchemaNote = (decodes, needsBytes) switch
             {
                 (true, true) => "a key or value with a schema is searched as JSON; only --where with hex: compares its stored bytes",

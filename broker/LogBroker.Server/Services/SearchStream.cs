@@ -182,7 +182,8 @@ internal sealed class SearchStream : IDisposable
     private BatchFilter Scan(PartitionSearch partition, LogSlice slice)
     {
         using Throttle.RequestTimer timed = _throttle.TimeRequest();
-        using DecodingMatcher? decoding = _plan.Decodes && !_schemas.IsEmpty ? new DecodingMatcher(_fields, _schemas) : null;
+        bool decodes = _plan.PartsWithFields != SchemaParts.None || (_plan.Decodes && !_schemas.IsEmpty);
+        using DecodingMatcher? decoding = decodes ? new DecodingMatcher(_fields, _schemas, _plan.PartsWithFields) : null;
         IRecordMatcher matcher = (IRecordMatcher?)decoding ?? _fields;
         SchemaWatch? watch = _plan.SchemaNote is null || _schemas.IsEmpty ? null : new SchemaWatch(matcher, _schemas);
         BatchFilter filter = partition.Scan(slice, watch ?? matcher, () => Interlocked.Decrement(ref _matchesLeft) >= 0);

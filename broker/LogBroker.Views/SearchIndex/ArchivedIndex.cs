@@ -49,7 +49,7 @@ internal static class ArchivedIndex
                 ReplicaIndex.RequireCurrent(file, file.Header, decodes ? words : null);
                 return
                 [
-                    .. ReplicaIndex.RunsOf(file, filter.Apply(file.BlocksOf), stored.From, decodes)
+                    .. ReplicaIndex.RunsOf(file, filter.Apply(file), stored.From, decodes)
                         .TakeWhile(run => run.From < stored.Until).Select(run => run with { Until = Offset.Min(run.Until, stored.Until) }),
                 ];
             }

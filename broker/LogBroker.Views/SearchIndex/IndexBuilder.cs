@@ -68,6 +68,9 @@ public sealed class IndexBuilder
     /// <summary>Marks the current block as one that has decoded words instead of those of the stored bytes.</summary>
     public void MarkDecoded() => _flags |= BlockFlags.Decoded;
 
+    /// <summary>Records which parts of the current block's records have fields that cannot be decoded, also if none has (I15).</summary>
+    public void MarkUndecoded(SchemaParts parts) => _flags |= BlockFlags.ListsUndecoded | IndexBlock.FlagsOf(parts);
+
     /// <summary>Marks the current block as one that every search must scan.</summary>
     public void MarkIncomplete() => _flags |= BlockFlags.Incomplete;
 
@@ -94,7 +97,17 @@ internal enum BlockFlags : byte
     None = 0,
     Incomplete = 1,
     Decoded = 2,
+
+    /// <summary>The next two flags are valid. The files of 0.6.0 lack all three.</summary>
+    ListsUndecoded = 4,
+    UndecodedKey = 8,
+    UndecodedValue = 16,
 }
 
 /// <summary>Whole batches from the end of the previous block to <paramref name="Until"/>, and their stored size (I9).</summary>
-internal readonly record struct IndexBlock(Offset Until, int Bytes, BlockFlags Flags);
+internal readonly record struct IndexBlock(Offset Until, int Bytes, BlockFlags Flags)
+{
+    public static BlockFlags FlagsOf(SchemaParts undecoded) =>
+        (undecoded.HasFlag(SchemaParts.Key) ? BlockFlags.UndecodedKey : BlockFlags.None)
+        | (undecoded.HasFlag(SchemaParts.Value) ? BlockFlags.UndecodedValue : BlockFlags.None);
+}

@@ -109,6 +109,19 @@ internal sealed class IndexFile
         return blocks;
     }
 
+    /// <summary>Returns the blocks in which these parts of a record may have fields that cannot be decoded (I15).</summary>
+    public BitArray BlocksWithUndecoded(SchemaParts parts)
+    {
+        var blocks = new BitArray(Blocks.Length);
+        for (int i = 0; i < Blocks.Length; i++)
+        {
+            BlockFlags flags = Blocks[i].Flags;
+            blocks[i] = flags.HasFlag(BlockFlags.ListsUndecoded) ? (flags & IndexBlock.FlagsOf(parts)) != 0 : Schemas.Length > 0;
+        }
+
+        return blocks;
+    }
+
     /// <summary>The positions of the pages that <see cref="BlocksOf"/> reads.</summary>
     public IEnumerable<long> PositionsOf(uint hash) => PagesOf(_coding.Shorten(hash)).Select(PositionOf);
 

@@ -133,7 +133,7 @@ internal sealed class ReplicaIndex(PartitionReplica replica, Action<ReplicaIndex
                 using IDiskFile opened = Disk.Open(path, DiskAccess.ReadOnly);
                 var file = new IndexFile(opened);
                 RequireCurrent(file, header, decodes ? words : null);
-                return RunsOf(file, filter.Apply(file.BlocksOf), logStart, decodes);
+                return RunsOf(file, filter.Apply(file), logStart, decodes);
             }
         }
         catch (DiskBusyException)

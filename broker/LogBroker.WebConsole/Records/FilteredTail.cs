@@ -30,13 +30,14 @@ internal static class FilteredTail
                 .ToDictionary(end => end.Partition, end => end.Offset);
             Dictionary<int, long> starts = ends.Where(end => next.GetValueOrDefault(end.Key, end.Value) < end.Value)
                 .ToDictionary(end => end.Key, end => Math.Max(next[end.Key], end.Value - (RecordsPerStep / partitions.Length)));
-            (List<RecordRow> matches, long unsearched) = starts.Count == 0 ? ([], 0) : await SearchAsync(
+            (List<RecordRow> matches, long unsearched, long undecoded) = starts.Count == 0 ? ([], 0, 0) : await SearchAsync(
                 call, query with { Partitions = starts.Keys, FromOffsets = starts, UntilOffsets = ends }, rows, cancellation);
             long skipped = unsearched + starts.Sum(start => start.Value - next[start.Key]);
             long searched = starts.Sum(start => ends[start.Key] - start.Value) - unsearched;
             if (starts.Count > 0 || ends.Keys.Any(partition => !next.ContainsKey(partition)))
             {
-                await call.Exchange.SendAsync(new { Rows = matches, Cursor = ends, Searched = searched, Skipped = skipped }, cancellation);
+                await call.Exchange.SendAsync(
+                    new { Rows = matches, Cursor = ends, Searched = searched, Skipped = skipped, Undecoded = undecoded }, cancellation);
             }
 
             foreach ((int partition, long end) in ends)
@@ -48,14 +49,19 @@ internal static class FilteredTail
         }
     }
 
-    /// <summary>Returns the newest matches, oldest first, and the number of offsets before them that were not searched.</summary>
-    private static async Task<(List<RecordRow> Matches, long Unsearched)> SearchAsync(
+    /// <summary>
+    /// Returns the newest matches, oldest first, the number of offsets before them that were not searched, and the number of records that
+    /// may match but cannot be decoded.
+    /// </summary>
+    private static async Task<(List<RecordRow> Matches, long Unsearched, long Undecoded)> SearchAsync(
         ApiCall call, SearchQuery query, RecordRows rows, CancellationToken cancellation)
     {
         List<RecordRow> matches = [];
         long unsearched = 0;
+        long undecoded = 0;
         await foreach (SearchEvent found in call.Client.SearchEventsAsync(call.Topic, query, cancellation))
         {
+            undecoded = found.Progress.RecordsUndecoded;
             if (found.Match is { } record)
             {
                 matches.Add(await rows.OfAsync(record));
@@ -71,6 +77,6 @@ internal static class FilteredTail
         }
 
         matches.Reverse();
-        return (matches, unsearched);
+        return (matches, unsearched, undecoded);
     }
 }

@@ -70,7 +70,7 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
         line?.Dispose();
         sink?.Complete();
         WriteSummary(Progress, context.Host.Time.GetElapsedTime(begin));
-        return Progress.HasGap ? ExitCode.Partial : ExitCode.Ok;
+        return Progress.HasGap || Progress.RecordsUndecoded > 0 ? ExitCode.Partial : ExitCode.Ok;
     }
 
     private static string Matches(long count) => $"{HumanSize.Count(count)} {(count == 1 ? "match" : "matches")}";
@@ -150,6 +150,14 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
         if (progress.HasGap)
         {
             context.Error($"{HumanSize.Counted(progress.RecordsDeleted, "record")} had been deleted before they were searched", hint: null);
+        }
+
+        if (progress.DecodingProblem is { } problem)
+        {
+            context.Error(
+                $"{HumanSize.Counted(progress.RecordsUndecoded, "record")} may match too, but the search needs a field that cannot be "
+                + $"decoded; for example {OutputText.EscapeControlChars(problem)}",
+                hint: "'logbroker consume --filter' shows such records with the matches; if their schema is missing, import it");
         }
 
         context.Info(

@@ -76,6 +76,10 @@ internal static partial class LogEvents
     [LoggerMessage(304, LogLevel.Information, "{Topic} has {Partitions} partitions now; the new ones are read from their start")]
     public static partial void PartitionsAdded(ILogger log, string topic, int partitions);
 
+    [LoggerMessage(305, LogLevel.Warning,
+        "a search of {Topic} left out {Records} records that may match but cannot be decoded; for example {Problem}")]
+    public static partial void SearchLeftUndecoded(ILogger log, string topic, long records, string problem);
+
     [LoggerMessage(400, LogLevel.Information, "group {Group}: assigned {Added}; revoked {Revoked}")]
     public static partial void PartitionsAssigned(ILogger log, string group, string added, string revoked);
 

@@ -7,7 +7,8 @@ public sealed partial class LogBrokerClient
 {
     /// <summary>
     /// Finds records. The brokers scan their logs, several partitions in parallel, and send only the matches. The matches of a partition
-    /// arrive in order. After a leader change the search resumes where it was, so no match is missed or duplicated.
+    /// arrive in order. After a leader change the search resumes where it was, so no match is missed or duplicated. A warning in the log
+    /// reports <see cref="SearchProgress.RecordsUndecoded"/>.
     /// </summary>
     /// <param name="topic">The topic.</param>
     /// <param name="query">What to look for, and where.</param>
@@ -24,8 +25,7 @@ public sealed partial class LogBrokerClient
     /// await foreach (ConsumedRecord match in client.SearchAsync("orders", query)) { … }
     /// </code></example>
     public IAsyncEnumerable<ConsumedRecord> SearchAsync(string topic, SearchQuery query, CancellationToken cancellationToken = default) =>
-        NewSearch(topic, query).RunAsync(failsOnGap: !query.AllowGaps, cancellationToken)
-            .Where(static e => e.Match is not null).Select(static e => e.Match!.Value);
+        NewSearch(topic, query).FindAsync(cancellationToken);
 
     /// <summary>
     /// Like <see cref="SearchAsync"/>, with progress events: one first, up to ten per second, and one last. They report deleted records in

@@ -54,6 +54,15 @@ public readonly record struct SearchProgress
     /// </summary>
     public bool HasGap { get; init; }
 
+    /// <summary>
+    /// Records that may or may not match, because that depends on a field of a key or value that names a schema and cannot be decoded.
+    /// They are not among the matches.
+    /// </summary>
+    public long RecordsUndecoded { get; init; }
+
+    /// <summary>The offset of one of <see cref="RecordsUndecoded"/> and the reason, for people; null if there is none.</summary>
+    public string? DecodingProblem { get; init; }
+
     /// <summary>The completed fraction, from 0 to 1.</summary>
     public double Fraction { get; init; }
 

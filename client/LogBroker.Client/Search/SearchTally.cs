@@ -79,6 +79,8 @@ internal sealed class SearchTally
             RecordsSearched = _sums.RecordsSearched + response.RecordsSearched,
             BytesSearched = _sums.BytesSearched + response.BytesSearched,
             RecordsDeleted = _sums.RecordsDeleted + response.OffsetsDeleted,
+            RecordsUndecoded = _sums.RecordsUndecoded + response.RecordsUndecoded,
+            DecodingProblem = _sums.DecodingProblem ?? (response.RecordsUndecoded > 0 ? response.DecodingProblem : null),
             RecordsSkipped = _sums.RecordsSkipped + response.OffsetsSkipped,
             BytesSkipped = _sums.BytesSkipped + response.BytesSkipped,
             ScanReason = response.ScanReasons.Count > 0 ? string.Join("\n", _scanReasons.Order(StringComparer.Ordinal)) : _sums.ScanReason,

@@ -9,6 +9,22 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>Yields only the matches. Its caller sees no progress, so the log reports the records that could not be decided.</summary>
+    public async IAsyncEnumerable<ConsumedRecord> FindAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await foreach ((ConsumedRecord? match, SearchProgress progress) in RunAsync(!query.AllowGaps, cancellation).ConfigureAwait(false))
+        {
+            if (match is { } record)
+            {
+                yield return record;
+            }
+            else if (progress is { IsFinished: true, DecodingProblem: { } problem })
+            {
+                LogEvents.SearchLeftUndecoded(calls.Log, topic, progress.RecordsUndecoded, problem);
+            }
+        }
+    }
+
     public async IAsyncEnumerable<SearchEvent> RunAsync(bool failsOnGap, [EnumeratorCancellation] CancellationToken cancellation)
     {
         (SearchRequest request, SearchTally tally, Dictionary<int, long> resume) = await PlanAsync(cancellation).ConfigureAwait(false);

@@ -36,6 +36,15 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
     /// <summary>If set, it gets the timestamp of each match, and the match is not kept.</summary>
     public Action<long>? Count { get; init; }
 
+    /// <summary>True counts the records that the matcher cannot decide in <see cref="Undecided"/>; false keeps them as matches.</summary>
+    public bool CountsUndecided { get; init; }
+
+    /// <summary>The number of records that were left out because of <see cref="CountsUndecided"/>.</summary>
+    public long Undecided { get; private set; }
+
+    /// <summary>The first of those records, and why it cannot be decoded.</summary>
+    public (Offset Offset, string Problem)? FirstUndecided { get; private set; }
+
     /// <summary>The size of the searched records after decompression.</summary>
     public long DecompressedBytes { get; private set; }
 
@@ -164,7 +173,12 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
                 isMatch = timestampMs >= range.FirstMs && timestampMs <= range.LastMs;
             }
 
-            if (isMatch && Count is not null)
+            if (isMatch && CountsUndecided && matcher.IsUndecided)
+            {
+                Undecided++;
+                FirstUndecided ??= (offset, matcher.DecodingProblem!);
+            }
+            else if (isMatch && Count is not null)
             {
                 Count(TimestampOf(batch, layout));
             }

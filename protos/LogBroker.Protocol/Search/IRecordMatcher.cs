@@ -7,11 +7,37 @@ public interface IRecordMatcher
     /// <summary>The size of all that this matcher has decoded, which can be many times that of the records.</summary>
     long DecodedBytes => 0;
 
+    /// <summary>
+    /// True if the last <see cref="Matches"/> returned true only because the result depends on a field that cannot be decoded.
+    /// </summary>
+    bool IsUndecided => false;
+
+    /// <summary>Names the key or value, its schema and the reason if <see cref="IsUndecided"/>; otherwise null.</summary>
+    string? DecodingProblem => null;
+
     /// <summary>A fast prefilter on the bytes of one record or of many. False only when none of them can match.</summary>
     bool MayMatch(ReadOnlySpan<byte> records);
 
-    /// <summary>True when the record matches.</summary>
+    /// <summary>True when the record matches, or when that cannot be decided.</summary>
     bool Matches(in RecordParts record);
+
+    /// <summary>Tests a record whose key or value cannot be decoded. Null if the result depends on a field of those parts.</summary>
+    bool? MatchesWithout(in RecordParts record, SchemaParts undecoded) => Matches(record);
+}
+
+/// <summary>The parts of a record that can have a schema.</summary>
+[Flags]
+[EditorBrowsable(EditorBrowsableState.Never)]
+public enum SchemaParts
+{
+    /// <summary>Neither.</summary>
+    None = 0,
+
+    /// <summary>The key.</summary>
+    Key = 1,
+
+    /// <summary>The value.</summary>
+    Value = 2,
 }
 
 /// <summary>Key, value and headers of a record, in place. Lives as long as the bytes of its batch.</summary>

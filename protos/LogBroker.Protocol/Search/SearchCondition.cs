@@ -74,6 +74,14 @@ public sealed record SearchCondition
     /// <summary>The path to a field of the part's JSON; empty for the whole part.</summary>
     public IReadOnlyList<SearchStep> Path { get; internal init; } = [];
 
+    /// <summary>The part that must be decoded to follow <see cref="Path"/>; none for a header, or a whole key or value.</summary>
+    public SchemaParts DecodedPart => Part switch
+    {
+        SearchPart.Key when Path.Count > 0 => SchemaParts.Key,
+        SearchPart.Value when Path.Count > 0 => SchemaParts.Value,
+        _ => SchemaParts.None,
+    };
+
     /// <summary>The field as it was written.</summary>
     public string FieldSource { get; internal init; } = "";
 

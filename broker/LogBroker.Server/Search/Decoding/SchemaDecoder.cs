@@ -22,17 +22,30 @@ internal sealed class SchemaDecoder(ResolvedSchema resolved, Func<StoredSchema, 
     /// <summary>Identifies the texts of the schema and its references. Its guid does not, because an import can choose any.</summary>
     public Guid Fingerprint { get; } = HashOf([resolved.Schema, .. resolved.Dependencies.Select(static d => d.Schema)]);
 
-    /// <summary>Appends the JSON of a key or value. False if the bytes do not fit the schema, or this version cannot parse it.</summary>
+    /// <summary>Appends the JSON of a key or value. Returns null, or why it cannot be decoded.</summary>
     /// <param name="frame">The key or value.</param>
     /// <param name="json">Receives nothing if decoding fails.</param>
     /// <param name="discardedBytes">The JSON that was written before the record turned out to be too large; otherwise 0.</param>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public bool TryDecode(in SchemaFrame frame, IBufferWriter<byte> json, out int discardedBytes)
+    public string? Decode(in SchemaFrame frame, IBufferWriter<byte> json, out int discardedBytes)
     {
-        string? reason = null;
-        bool isDecoded = Parse()?.TryDecode(frame, json, out reason) == true;
-        discardedBytes = reason == SchemaLimits.TooLarge ? SchemaLimits.DecodedBytesMaxOf(frame.Payload.Length) : 0;
-        return isDecoded;
+        discardedBytes = 0;
+        if (Parse() is not { } schema)
+        {
+            return "this version cannot parse the schema";
+        }
+
+        if (schema.TryDecode(frame, json, out string? reason))
+        {
+            return null;
+        }
+
+        if (reason == SchemaLimits.TooLarge)
+        {
+            discardedBytes = SchemaLimits.DecodedBytesMaxOf(frame.Payload.Length);
+        }
+
+        return reason;
     }
 
     /// <summary>The parsed schema, or null if this version cannot parse it. A method that calls this loads LogBroker.Schemas.</summary>
@@ -67,7 +80,7 @@ internal sealed class SchemaDecoder(ResolvedSchema resolved, Func<StoredSchema, 
             }
             catch (InvalidSchemaException)
             {
-                // Its records are searched as they are stored.
+                // Its records count as ones that cannot be decoded.
             }
 
             _isParsed = true;

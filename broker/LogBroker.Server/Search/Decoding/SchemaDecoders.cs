@@ -12,7 +12,7 @@ internal sealed class SchemaDecoders(IBroker broker)
 
     private readonly ConditionalWeakTable<StoredSchema, SchemaDecoder> _decoders = [];
 
-    /// <summary>True while the registry holds nothing, so that no record needs a look.</summary>
+    /// <summary>True while the registry holds nothing, so that no record can be decoded.</summary>
     public bool IsEmpty => Schemas.Catalog.Bytes == 0;
 
     private ISchemas Schemas => field ??= broker.Schemas;

@@ -13,12 +13,16 @@ internal sealed class SchemaWatch(IRecordMatcher matcher, SchemaDecoders schemas
 
     public long DecodedBytes => matcher.DecodedBytes;
 
+    public bool IsUndecided => matcher.IsUndecided;
+
+    public string? DecodingProblem => matcher.DecodingProblem;
+
     public bool MayMatch(ReadOnlySpan<byte> records)
     {
         if (HasSchemas is null)
         {
-            using var decoding = new DecodingMatcher(matcher, schemas);
-            HasSchemas = decoding.AnyHasSchema(records);
+            using var decoding = new DecodingMatcher(matcher, schemas, SchemaParts.None);
+            HasSchemas = decoding.AnyNeedsDecoding(records);
         }
 
         return matcher.MayMatch(records);

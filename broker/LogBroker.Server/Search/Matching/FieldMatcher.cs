@@ -11,6 +11,7 @@ internal abstract class FieldMatcher(SearchCondition field, bool isNegated = fal
     private const int TimeBytesMax = 96;
 
     private readonly SearchPart _part = field.Part;
+    private readonly SchemaParts _decodedPart = field.DecodedPart;
     private readonly byte[] _headerName = Encoding.UTF8.GetBytes(field.HeaderName);
 
     /// <summary>Empty for the whole key, value or header.</summary>
@@ -26,6 +27,9 @@ internal abstract class FieldMatcher(SearchCondition field, bool isNegated = fal
         SearchPart.Value => !record.Value.IsNull && MatchesPart(record.Value.Span),
         _ => MatchesHeaders(record.Headers),
     };
+
+    public bool? MatchesWithout(in RecordParts record, SchemaParts undecoded) =>
+        (undecoded & _decodedPart) == SchemaParts.None ? Matches(record) : null;
 
     /// <summary>Tests the raw text of one JSON value. Negation is left to <see cref="Matches"/>.</summary>
     public abstract bool MatchesField(ReadOnlySpan<byte> json);

@@ -30,6 +30,26 @@ internal sealed class GroupMatcher(IRecordMatcher[] parts, bool needsAll) : IRec
 
         return needsAll;
     }
+
+    /// <summary>A part that is false decides <c>and</c>, and one that is true decides <c>or</c>, whatever the others are.</summary>
+    public bool? MatchesWithout(in RecordParts record, SchemaParts undecoded)
+    {
+        bool isDecided = true;
+        foreach (IRecordMatcher part in parts)
+        {
+            bool? matches = part.MatchesWithout(record, undecoded);
+            if (matches is null)
+            {
+                isDecided = false;
+            }
+            else if (matches != needsAll)
+            {
+                return matches;
+            }
+        }
+
+        return isDecided ? needsAll : null;
+    }
 }
 
 /// <summary>Matches the records that another matcher does not. Its pre-check rules nothing out. Immutable.</summary>
@@ -38,4 +58,6 @@ internal sealed class NotMatcher(IRecordMatcher negated) : IRecordMatcher
     public bool MayMatch(ReadOnlySpan<byte> records) => true;
 
     public bool Matches(in RecordParts record) => !negated.Matches(record);
+
+    public bool? MatchesWithout(in RecordParts record, SchemaParts undecoded) => !negated.MatchesWithout(record, undecoded);
 }

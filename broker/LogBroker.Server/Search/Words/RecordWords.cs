@@ -24,7 +24,7 @@ internal sealed class RecordWords(SchemaDecoders schemas) : IRecordWords
                 WordHashes.AddAll(bytes, add);
                 return false;
             });
-        using var decoding = new DecodingMatcher(collector, schemas) { OnLookup = builder.DependOn };
+        using var decoding = new DecodingMatcher(collector, schemas, SchemaParts.Key | SchemaParts.Value) { OnLookup = builder.DependOn };
         while (!batches.IsEmpty)
         {
             using var filter = new BatchFilter(decoding, Everything, static () => true);
@@ -37,6 +37,7 @@ internal sealed class RecordWords(SchemaDecoders schemas) : IRecordWords
             batches = batches[filter.Bytes..];
         }
 
+        builder.MarkUndecoded(decoding.EverUndecoded);
         if (decoding.HasDecoded)
         {
             builder.MarkDecoded();

@@ -25,12 +25,46 @@ internal sealed class RequiredWords
         SearchGroup group => WordFilter.Any([.. group.Parts.Select(Of)]),
         SearchComparison comparison => Of(comparison.Condition, ShownValue.Of(comparison.Source)),
         SearchTerm { Kind: SearchTermKind.Substring } term => OfSubstring(Encoding.UTF8.GetBytes(term.Text), ShownValue.Of(term.Source)),
-        SearchTerm term => All(new WordPattern(term.Text, term.Kind == SearchTermKind.Prefix).WholeWords.Select(w => WordHashes.Of(w)))
-            ?? None(ShownValue.Of(term.Source), "which has whole words only"),
+        SearchTerm term => OrUndecoded(WordsOf(term), term.Field),
         _ => None(ShownValue.Of(expression.Source), "which cannot tell that every record of a block has a word"),
     };
 
-    public WordFilter? Of(SearchCondition condition, string source)
+    public WordFilter? Of(SearchCondition condition, string source) => OrUndecoded(WordsOf(condition, source), condition);
+
+    /// <summary>The first and the last word of a text may be longer in the record, unless a sign of the text ends them.</summary>
+    public WordFilter? OfSubstring(ReadOnlySpan<byte> text, string source)
+    {
+        if (HasBackslash(text, source))
+        {
+            return null;
+        }
+
+        using var normalized = new NormalizedText(text, asDisplayed: false);
+        var hashes = new List<uint>();
+        for (var words = new WordCursor(normalized.Bytes); words.MoveNext();)
+        {
+            if (words.IsCharacter || (words.Start > 0 && words.End < normalized.Bytes.Length))
+            {
+                hashes.Add(WordHashes.Of(words.Current));
+            }
+        }
+
+        return All(hashes) ?? None(source, "because it may be a part of a word; a word in a query can");
+    }
+
+    /// <summary>A field that cannot be decoded may have any words, and the search must count its record (I15).</summary>
+    private static WordFilter? OrUndecoded(WordFilter? words, SearchCondition? field) =>
+        field is null or { DecodedPart: SchemaParts.None } ? words : WordFilter.Any([words, WordFilter.Undecoded(field.DecodedPart)]);
+
+    /// <summary>The last entry first: that of joined words, if any, is the rarest.</summary>
+    private static WordFilter? All(IEnumerable<uint> hashes) =>
+        WordFilter.All(hashes.Reverse().Distinct().Take(WordsPerPartMax).Select(WordFilter.Of));
+
+    private WordFilter? WordsOf(SearchTerm term) =>
+        All(new WordPattern(term.Text, term.Kind == SearchTermKind.Prefix).WholeWords.Select(w => WordHashes.Of(w)))
+        ?? None(ShownValue.Of(term.Source), "which has whole words only");
+
+    private WordFilter? WordsOf(SearchCondition condition, string source)
     {
         ReadOnlySpan<byte> operand = condition.Operand.Span;
         if (condition is { IsNegated: false, Operator: SearchOperator.Contains, IsBinary: false })
@@ -40,7 +74,7 @@ internal sealed class RequiredWords
 
         if (condition is { IsNegated: false, Operator: SearchOperator.In })
         {
-            return WordFilter.Any([.. condition.Alternatives.Select(alternative => Of(alternative, source))]);
+            return WordFilter.Any([.. condition.Alternatives.Select(alternative => WordsOf(alternative, source))]);
         }
 
         if (condition is not { IsNegated: false, Operator: SearchOperator.Equal })
@@ -67,31 +101,6 @@ internal sealed class RequiredWords
         WordHashes.AddLiteral(operand, hashes.Add);
         return All(hashes) ?? None(source, "which has words only");
     }
-
-    /// <summary>The first and the last word of a text may be longer in the record, unless a sign of the text ends them.</summary>
-    public WordFilter? OfSubstring(ReadOnlySpan<byte> text, string source)
-    {
-        if (HasBackslash(text, source))
-        {
-            return null;
-        }
-
-        using var normalized = new NormalizedText(text, asDisplayed: false);
-        var hashes = new List<uint>();
-        for (var words = new WordCursor(normalized.Bytes); words.MoveNext();)
-        {
-            if (words.IsCharacter || (words.Start > 0 && words.End < normalized.Bytes.Length))
-            {
-                hashes.Add(WordHashes.Of(words.Current));
-            }
-        }
-
-        return All(hashes) ?? None(source, "because it may be a part of a word; a word in a query can");
-    }
-
-    /// <summary>The last entry first: that of joined words, if any, is the rarest.</summary>
-    private static WordFilter? All(IEnumerable<uint> hashes) =>
-        WordFilter.All(hashes.Reverse().Distinct().Take(WordsPerPartMax).Select(WordFilter.Of));
 
     /// <summary>Such a text also matches an escape literally, while the index has the words that remain once it is resolved.</summary>
     private bool HasBackslash(ReadOnlySpan<byte> text, string source) =>

@@ -12,7 +12,9 @@ export function follow({ topic, asked, signal, describe }) {
     const parameters = { ...asked, topic, from: null, until: null };
     const list = recordList(topic, signal);
     const [status, notes, problem] = [h('p.status'), h('div'), h('div')];
-    const state = { phase: 'Connecting', isPaused: false, waiting: [], seen: 0, searched: 0, skipped: 0, cursor: asked.query && {} };
+    const state = {
+        phase: 'Connecting', isPaused: false, waiting: [], seen: 0, searched: 0, skipped: 0, undecoded: 0, cursor: asked.query && {},
+    };
 
     function togglePause() {
         state.isPaused = !state.isPaused;
@@ -31,6 +33,7 @@ export function follow({ topic, asked, signal, describe }) {
             state.phase !== 'Live' ? badge('warn', state.phase) : isHeld ? badge('note', 'Paused') : badge('good', 'Live'),
             h('span', tally(),
                 state.skipped > 0 && `, ${counted(state.skipped, 'offset')} skipped to keep up, or deleted`,
+                state.undecoded > 0 && `, ${counted(state.undecoded, 'record')} may match too but cannot be decoded`,
                 list.isInUse && '. The list is paused while you inspect a record.'),
             h('button.small', { onclick: togglePause }, state.isPaused ? 'Resume' : 'Pause'));
     }
@@ -52,11 +55,12 @@ export function follow({ topic, asked, signal, describe }) {
                 list.layOut(layout);
                 list.showLinked();
             }
-            for (const { rows, cursor, searched, skipped } of lines.filter(line => line.cursor)) {
+            for (const { rows, cursor, searched, skipped, undecoded } of lines.filter(line => line.cursor)) {
                 Object.assign(state.cursor, cursor);
                 state.waiting.push(...rows);
                 state.seen += rows.length;
                 state.searched += searched;
+                state.undecoded += undecoded;
                 state.skipped += skipped;
             }
             for (const { row, skipped } of lines.filter(line => line.row)) {

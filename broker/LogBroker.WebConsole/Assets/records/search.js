@@ -20,6 +20,10 @@ export function search({ topic, asked, signal }) {
     function finish(progress, milliseconds, isFirst) {
         const took = milliseconds < 1000 ? `${Math.round(milliseconds)} ms` : `${(milliseconds / 1000).toFixed(1)} s`;
         counts.show(times, !progress.isLimitReached);
+        if (progress.recordsUndecoded > 0) {
+            const text = `${counted(progress.recordsUndecoded, 'record')} may match too, but the search needs a field that cannot be`;
+            notes.append(notice('warn', `${text} decoded; for example ${progress.decodingProblem}`));
+        }
         if (progress.isLimitReached) {
             fill(status, matches(), 'so far, newest first.');
             return fill(foot, again('Find more'));

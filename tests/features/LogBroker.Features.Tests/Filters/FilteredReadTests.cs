@@ -103,7 +103,7 @@ public sealed class FilteredReadTests(HandlerBroker broker)
     }
 
     [Fact]
-    public async Task A_record_is_matched_by_its_schema_and_as_bytes_if_that_is_unknown_or_does_not_fit()
+    public async Task A_record_is_matched_by_its_schema_and_delivered_if_that_is_unknown_or_does_not_fit()
     {
         string topic = await broker.TopicAsync(1);
         var site = new Site(broker.Server, Client);
@@ -111,7 +111,9 @@ public sealed class FilteredReadTests(HandlerBroker broker)
         await site.ProduceAsync($"{topic} --schema {topic}-value", """{"cents":5} {"cents":500}""");
         byte[] text = [0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, .. Encoding.UTF8.GetBytes(" berlin")];
         await Client.WriteAsync(topic, [new((byte[])[0, 0, 0, 9, 9, .. text]), new((byte[])[0, 0, 0, 0, (byte)id, .. text])]);
-        Assert.Equal([1L], await Client.OffsetsAsync(topic, "value.cents > 100"));
+        Assert.Equal([1L, 2, 3], await Client.OffsetsAsync(topic, "value.cents > 100"));
+        Assert.Equal([0L, 2, 3], await Client.OffsetsAsync(topic, "value.cents = 5"));
+        Assert.Empty(await Client.OffsetsAsync(topic, "value.cents > 100 and key = other"));
         Assert.Equal([2L, 3], await Client.OffsetsAsync(topic, "value contains berlin"));
     }
 

@@ -126,7 +126,8 @@ public sealed class QueryMatchingTests
             {
                 var hashes = new HashSet<uint>();
                 WordHashes.AddAll(value, hash => hashes.Add(hash));
-                Assert.True(filter.Apply(hash => new BitArray(1, hashes.Contains(hash)))[0], $"{query} in {Convert.ToHexString(value)}");
+                BitArray blocks = filter.Apply(hash => new BitArray(1, hashes.Contains(hash)), static _ => new BitArray(1));
+                Assert.True(blocks[0], $"{query} in {Convert.ToHexString(value)}");
                 checkedMatches++;
             }
         }
