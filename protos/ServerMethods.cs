@@ -123,6 +123,7 @@ internal static class MirrorMethods
 
     public static Method<ProduceRequest, ProduceResponse> Import => Of(ref field, Service, MethodType.DuplexStreaming);
     public static Method<ImportOffsetsRequest, ImportOffsetsResponse> ImportOffsets => Of(ref field, Service);
+    public static Method<ImportQueueRequest, ImportQueueResponse> ImportQueue => Of(ref field, Service);
     public static Method<ReportLagRequest, ReportLagResponse> ReportLag => Of(ref field, Service);
 }
 
@@ -149,6 +150,7 @@ internal static class QueueMethods
     public static Method<DescribeQueueRequest, DescribedQueue> DescribeQueue => Of(ref field, Service);
     public static Method<ResetQueueRequest, ResetQueueResponse> ResetQueue => Of(ref field, Service);
     public static Method<RedriveRequest, RedriveResponse> Redrive => Of(ref field, Service);
+    public static Method<CancelRequest, CancelResponse> Cancel => Of(ref field, Service);
     public static Method<ListEntriesRequest, ListEntriesResponse> ListEntries => Of(ref field, Service);
 }
 

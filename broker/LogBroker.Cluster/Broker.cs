@@ -116,7 +116,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _messages.On<TransactionMessage>(router.Receive);
 
         // Work queues.
-        Queues = new BrokerQueues(queues, threads, watches, controller, _topics, TopicOf(queues.StateTopic));
+        Queues = new BrokerQueues(queues, threads, watches, controller, Features, _topics, TopicOf(queues.StateTopic));
         _messages.On<QueueMessage>((from, message) => queues.Node.Calls.Receive(from, message.Frame));
 
         // Mirrors, and the barrier with which they and others wait for the newest metadata.

@@ -9,6 +9,7 @@ internal sealed class QueueRequestRouter(
     QueuePlugin plugin, IBrokerThreads threads, AdminCalls calls, QueueCommands commands, QueueDescriber describer)
 {
     private readonly EntryRequests _entries = new(plugin.Node, plugin.Workers);
+    private readonly TransferRequests _transfers = new(plugin.Node);
 
     private ClusterView Cluster => plugin.Node.Cluster;
 
@@ -89,6 +90,15 @@ internal sealed class QueueRequestRouter(
                 return null;
             case Call.Redrive:
                 _entries.Redrive(replica, request, respond);
+                return null;
+            case Call.Cancel:
+                _entries.Cancel(replica, request, respond);
+                return null;
+            case Call.ExportFrom:
+                TransferRequests.Export(replica, request, respond);
+                return null;
+            case Call.Import:
+                _transfers.Import(replica, request, respond);
                 return null;
             case Call.DeadLetters when request.DeadLetters.Length >= BatchHeader.Bytes:
                 new DeadLetterAppend(respond).Start(replica, request.DeadLetters.Memory);

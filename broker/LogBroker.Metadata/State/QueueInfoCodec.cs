@@ -7,6 +7,9 @@ namespace LogBroker.Metadata;
 /// <summary>Encodes a queue's definition for the metadata log and for the controller. Pure.</summary>
 internal static class QueueInfoCodec
 {
+    /// <summary>0.6.0 refuses every change of a queue that stores an unknown key, so these have a field that it ignores.</summary>
+    private static readonly string[] AddedKeys = [NewQueueSettings.IdKey, NewQueueSettings.ExpiryKey, NewQueueSettings.TtlKey];
+
     public static ByteString BytesOf(TopicId id) => id.Value.ToBytes();
 
     public static TopicId TopicIdOf(ByteString bytes) => new(bytes.ToIdOrEmpty());
@@ -29,7 +32,8 @@ internal static class QueueInfoCodec
     {
         Name = queue.Name,
         Exists = queue.Exists,
-        Overrides = { queue.Overrides.OrderBy(o => o.Key, StringComparer.Ordinal).ToDictionary() },
+        Overrides = { Sorted(queue.Overrides.Where(o => !AddedKeys.Contains(o.Key))) },
+        AddedOverrides = { Sorted(queue.Overrides.Where(o => AddedKeys.Contains(o.Key))) },
         Topics =
         {
             queue.Topics.Select(topic => new StoredQueue.Types.Topic
@@ -45,9 +49,12 @@ internal static class QueueInfoCodec
     public static QueueInfo FromWire(StoredQueue queue) => new(
         queue.Name,
         queue.Exists,
-        queue.Overrides.ToDictionary(),
+        queue.Overrides.UnionBy(queue.AddedOverrides, o => o.Key).ToDictionary(),
         [
             .. queue.Topics.Select(topic => new QueueTopic(
                 TopicIdOf(topic.Id), topic.Generation, [.. topic.Generations.Zip(topic.Offsets, (g, at) => new QueueStart(g, at))])),
         ]);
+
+    private static Dictionary<string, string> Sorted(IEnumerable<KeyValuePair<string, string>> overrides) =>
+        overrides.OrderBy(o => o.Key, StringComparer.Ordinal).ToDictionary();
 }

@@ -31,8 +31,8 @@ internal sealed class QueueCommands(
                 return QueueErrors.Unknown(queue);
             }
 
-            var kept = keepsSettings ? current.Overrides : current.Overrides.Where(o => ConsumerGroupConfig.HasKey(o.Key)).ToDictionary();
-            return Absent(queue) with { Overrides = kept };
+            var kept = current.Overrides.Where(o => keepsSettings ? o.Key != NewQueueSettings.IdKey : ConsumerGroupConfig.HasKey(o.Key));
+            return Absent(queue) with { Overrides = kept.ToDictionary() };
         }
 
         return (await Run(queue, current => Task.FromResult(Plan(current)), validateOnly: false, createsDeadLetterTopic: false)).Error;

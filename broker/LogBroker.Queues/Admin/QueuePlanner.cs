@@ -1,3 +1,4 @@
+using System.Globalization;
 using LogBroker.Protocol;
 using LogBroker.Protocol.Peer.V1;
 
@@ -48,7 +49,17 @@ internal sealed class QueuePlanner(QueueNode node, AdminCalls calls)
             }
         }
 
+        if (await RequireExpiry(change, config.Value) is { } unsupported)
+        {
+            return unsupported;
+        }
+
         bool exists = current.Exists || change.Mode != QueueChangeMode.Configure;
+        if (exists && NeedsId(current, change, config.Value))
+        {
+            overrides.TryAdd(NewQueueSettings.IdKey, node.Calls.RandomId().ToString("x16", CultureInfo.InvariantCulture));
+        }
+
         bool isSame = exists == current.Exists && topics.SequenceEqual(current.Topics)
             && overrides.Count == current.Overrides.Count && !overrides.Except(current.Overrides).Any();
         return isSame ? current : new QueueInfo(current.Name, exists, overrides, topics);
@@ -64,7 +75,7 @@ internal sealed class QueuePlanner(QueueNode node, AdminCalls calls)
 
         if (change is { Mode: QueueChangeMode.Create, AddTopics: [var first, ..] })
         {
-            foreach ((string key, string value) in QueueConfigKeys.AtCreation(first))
+            foreach ((string key, string value) in NewQueueSettings.For(first))
             {
                 overrides.TryAdd(key, value);
             }
@@ -73,9 +84,30 @@ internal sealed class QueuePlanner(QueueNode node, AdminCalls calls)
         return overrides;
     }
 
+    /// <summary>A share group gets its id only with a dead-letter topic, so that until then it has no setting, as in Kafka (Q30).</summary>
+    private static bool NeedsId(QueueInfo current, QueueChange change, QueueConfig config)
+    {
+        bool hadDeadLetters = current.Exists && current.Overrides.ContainsKey(QueueConfigKeys.DeadLetterTopic);
+        return !change.Settings.ContainsKey(NewQueueSettings.IdKey)
+            && (change.Mode == QueueChangeMode.Create || (config.DeadLetterTopic.Length > 0 && !hadDeadLetters));
+    }
+
     /// <summary>The settings of a consumer group come only from Kafka's listener, which has validated them.</summary>
     private static bool IsKnown(string key, QueueChangeMode mode) =>
         QueueConfigKeys.Find(key) is not null || (mode == QueueChangeMode.Configure && ConsumerGroupConfig.HasKey(key));
+
+    /// <summary>Refuses a setting that a node of 0.6.0 would ignore. A time to live is the first use of the feature (Q29).</summary>
+    private async ValueTask<BrokerError?> RequireExpiry(QueueChange change, QueueConfig config)
+    {
+        bool setsTtl = change.Settings.ContainsKey(NewQueueSettings.TtlKey) && config.TtlMs is not null;
+        bool setsExpiry = change.Settings.ContainsKey(NewQueueSettings.ExpiryKey) && config.ObeysExpiry;
+        if (setsTtl && !change.ValidateOnly)
+        {
+            return await node.Feature.Use();
+        }
+
+        return setsTtl || setsExpiry ? node.Feature.Unsupported : null;
+    }
 
     private BrokerError? CheckRequest(QueueInfo current, QueueChange change)
     {

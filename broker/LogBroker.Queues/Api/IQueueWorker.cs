@@ -82,5 +82,8 @@ public sealed record QueueDelivery(TopicPartition Partition, BrokerError? Error,
     /// <summary>The duration of the locks, which began just before this delivery.</summary>
     public int LockMs { get; init; }
 
+    /// <summary>Empty if no record expires. Else for each record the time from this delivery to its expiry; 0 for never.</summary>
+    public long[] ExpiresInMs { get; init; } = [];
+
     public void Dispose() => Batches.Dispose();
 }

@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Queues;
 
@@ -26,13 +27,28 @@ public interface IQueues
     /// <summary>Collects the counters of queues from the leaders of their partitions. Unknown queues are left out.</summary>
     ValueTask<IReadOnlyList<QueueStatus>> Describe(IReadOnlyList<string> queues, CancellationToken cancellation);
 
-    /// <summary>Lists up to 10,000 unfinished records before a partition's cursor, in order of offset, without acquiring them.</summary>
+    /// <summary>
+    /// Lists up to 10,000 unfinished records before a partition's cursor, in order of offset, without acquiring them. Cancelled records
+    /// are listed from the lowest unfinished offset on.
+    /// </summary>
     ValueTask<Result<QueueEntryInfo[]>> ListEntries(
-        string queue, TopicPartition partition, long from, int entriesMax, CancellationToken cancellation);
+        string queue, TopicPartition partition, long from, int entriesMax, bool withCancelled, CancellationToken cancellation);
 
     /// <summary>Makes up to 10,000 finished records ready again, in this queue only. Returns one outcome for each offset.</summary>
     ValueTask<Result<RedriveOutcome[]>> Redrive(
         string queue, TopicPartition partition, IReadOnlyList<long> offsets, CancellationToken cancellation);
+
+    /// <summary>Finishes up to 10,000 records without a delivery. Returns one outcome for each offset. Safe to repeat.</summary>
+    ValueTask<Result<CancelOutcome[]>> Cancel(
+        string queue, TopicPartition partition, IReadOnlyList<long> offsets, CancellationToken cancellation);
+
+    /// <summary>Returns the part of a partition's state that begins at an offset. The first begins at 0.</summary>
+    ValueTask<Result<QueueStatePart>> Export(string queue, TopicPartition partition, long from, CancellationToken cancellation);
+
+    /// <summary>
+    /// Takes the next part of another cluster's state, for a mirror topic at whose end the queue stands. All take effect with the last.
+    /// </summary>
+    ValueTask<BrokerError?> Import(string queue, TopicPartition partition, QueueStatePart part, CancellationToken cancellation);
 
     /// <summary>
     /// Registers a worker on this node; cheap. Unless it is unary, it replaces an open worker with the same queue, id and protocol, whose
@@ -43,7 +59,7 @@ public interface IQueues
     /// <summary>Supplies the code that evaluates filters. Until this call, queues with a filter do not move their cursors.</summary>
     void UseFilters(Func<SearchExpression, IScanFilter> open);
 
-    /// <summary>Moves the clock for scheduled records and backoff forward, on this node only. For a broker inside a test.</summary>
+    /// <summary>Moves the clock for schedules, backoff and expiry forward, on this node only. For a broker inside a test.</summary>
     void AdvanceClock(TimeSpan by);
 }
 
@@ -53,9 +69,25 @@ public enum RedriveOutcome
     /// <summary>It is ready again, with no failed attempts.</summary>
     Redriven,
 
-    /// <summary>The queue has not finished it, so nothing changed.</summary>
+    /// <summary>The queue has not finished it, or it is cancelled, so nothing changed.</summary>
     NotFinished,
 
     /// <summary>It is not in the log, because retention or compaction has removed it.</summary>
     Gone,
+}
+
+/// <summary>The result of cancelling one record.</summary>
+public enum CancelOutcome
+{
+    /// <summary>It is cancelled, now or earlier.</summary>
+    Cancelled,
+
+    /// <summary>A worker holds it, so nothing changed.</summary>
+    Held,
+
+    /// <summary>It was accepted, dead-lettered, filtered out, aborted or deleted.</summary>
+    Finished,
+
+    /// <summary>The offset is at or after the end of the partition.</summary>
+    NotFound,
 }

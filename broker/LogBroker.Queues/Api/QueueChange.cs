@@ -5,7 +5,7 @@ namespace LogBroker.Queues;
 /// <summary>Says whether a change may or must create its queue.</summary>
 public enum QueueChangeMode
 {
-    /// <summary>Fails with QueueAlreadyExists if the queue exists. Unset settings get <see cref="QueueConfigKeys.AtCreation"/>.</summary>
+    /// <summary>Fails with QueueAlreadyExists if the queue exists. Unset settings get <see cref="NewQueueSettings.For"/>.</summary>
     Create,
 
     /// <summary>Fails with UnknownQueue if the queue does not exist.</summary>

@@ -79,6 +79,9 @@ public enum QueueEntryState : byte
 
     /// <summary>Its dead letter is not written yet.</summary>
     DeadLettering = 6,
+
+    /// <summary>Only in lists. It is finished, and has no entry.</summary>
+    Cancelled = 7,
 }
 
 /// <summary>An unfinished record.</summary>

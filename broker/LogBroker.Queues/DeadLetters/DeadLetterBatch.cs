@@ -10,7 +10,7 @@ namespace LogBroker.Queues;
 internal readonly record struct DeadRecord(long Offset, int Attempts, StoredFailure Failure);
 
 /// <summary>Builds a batch of dead letters from the original records, with the SDK's headers and Kafka's (Q18). Any thread.</summary>
-internal sealed class DeadLetterBatch(PartitionReplica replica, string queue, bool copiesRecords, TopicInfo target)
+internal sealed class DeadLetterBatch(PartitionReplica replica, string queue, QueueConfig config, TopicInfo target)
 {
     private const string Prefix = "dead-letter.";
     private const string KafkaPrefix = "__dlq.errors.";
@@ -78,6 +78,10 @@ internal sealed class DeadLetterBatch(PartitionReplica replica, string queue, bo
     private static bool IsOwn(RecordHeader header) =>
         header.Key.StartsWith(Prefix, StringComparison.Ordinal) || header.Key.StartsWith(KafkaPrefix, StringComparison.Ordinal);
 
+    /// <summary>Renames the expiry time, so that the letter does not expire in a queue that reads the dead-letter topic.</summary>
+    private RecordHeader WithoutExpiry(RecordHeader header) =>
+        config.ObeysExpiry && header.Key == ExpiresAtHeader.Key ? new RecordHeader(Prefix + header.Key, header.Value) : header;
+
     /// <summary>Reads records until they fill a batch. Null stands for one that is deleted or unreadable.</summary>
     private async Task<Result<List<LogRecord?>>> ReadOriginals(DeadRecord[] records, int lettersMin)
     {
@@ -127,7 +131,7 @@ internal sealed class DeadLetterBatch(PartitionReplica replica, string queue, bo
         string? omitted = original switch
         {
             null => "the record was no longer in the log",
-            _ when !copiesRecords => "errors.deadletterqueue.copy.record.enable is false",
+            _ when !config.CopiesDeadRecords => "errors.deadletterqueue.copy.record.enable is false",
             _ when content != Content.All => $"the dead letter would have been larger than {_bytesMax} bytes",
             _ => null,
         };
@@ -138,8 +142,9 @@ internal sealed class DeadLetterBatch(PartitionReplica replica, string queue, bo
             own.Add(Header(Prefix + "omitted", omitted));
         }
 
-        LogRecord? copied = copiesRecords && content != Content.OnlyPosition ? original : null;
-        RecordHeader[] headers = [.. copied?.Headers.Where(h => !IsOwn(h)).Take(Limits.HeadersPerRecordMax - own.Count) ?? [], .. own];
+        LogRecord? copied = config.CopiesDeadRecords && content != Content.OnlyPosition ? original : null;
+        IEnumerable<RecordHeader> kept = copied?.Headers.Where(h => !IsOwn(h)).Select(WithoutExpiry) ?? [];
+        RecordHeader[] headers = [.. kept.Take(Limits.HeadersPerRecordMax - own.Count), .. own];
         ReadOnlyMemory<byte>? key = copied?.Key;
         ReadOnlyMemory<byte>? value = (omitted is null ? copied : null)?.Value;
         if (target.Config.IsCompacted)
@@ -162,6 +167,7 @@ internal sealed class DeadLetterBatch(PartitionReplica replica, string queue, bo
             Header(Prefix + "timestamp", DateTimeOffset.FromUnixTimeMilliseconds(timestampMs).ToString("O", CultureInfo.InvariantCulture)),
             Header(Prefix + "group", queue),
             Header(Prefix + "queue", queue),
+            Header(QueueIdHeader.Key, config.Id),
             Header(Prefix + "attempts", dead.Attempts),
             Header(Prefix + "error-type", dead.Failure.ErrorType),
             Header(Prefix + "reason", reason),

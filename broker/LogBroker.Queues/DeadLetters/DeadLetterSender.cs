@@ -95,7 +95,7 @@ internal sealed class DeadLetterSender(
         DeadLetterPlan plan = committed ?? NextPlan(target);
         IEnumerable<long> offsets = committed?.Offsets ?? State.DeadLettering.Keys.Take(LettersMax);
         DeadRecord[] records = [.. offsets.Select(at => new DeadRecord(at, State.Entries[at].Failures, State.DeadLettering[at]))];
-        var letters = new DeadLetterBatch(replica, queue, machine.Config.CopiesDeadRecords, target);
+        var letters = new DeadLetterBatch(replica, queue, machine.Config, target);
         int lettersMin = committed is null ? 1 : records.Length;
         replica.Context.Env.Threads.Start(async () =>
         {

@@ -15,9 +15,10 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
     private const int LogIntervalMs = 60_000;
 
     private readonly KeyValuePair<string, object?> _tag = new("queue", partition.Key.Queue);
+    private readonly AppendTimeLookup _oldestReady = new(partition.Replica, partition.Reader);
+    private readonly AppendTimeLookup _oldestUnfinished = new(partition.Replica, partition.Reader);
     private (QueueHead Head, long Failures, long Delivered) _counted = (new QueueHead(), 0, 0);
     private (long Dropped, long Expired, long NextMs) _logged;
-    private (long Offset, long AppendedMs) _oldest = (-1, 0);
     private long _publishedInterval = -1;
 
     /// <summary>The status as of the last second, for gauges. Any thread.</summary>
@@ -48,6 +49,11 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
             node.Counters.Finished.Add(head.Filtered - _counted.Head.Filtered, _tag, new("outcome", "filtered"));
         }
 
+        if (head.Cancelled > 0)
+        {
+            node.Counters.Finished.Add(head.Cancelled - _counted.Head.Cancelled, _tag, new("outcome", "cancelled"));
+        }
+
         node.Counters.InvalidSchedules.Add(head.InvalidSchedules - _counted.Head.InvalidSchedules, _tag);
         _counted.Head = head;
     }
@@ -76,7 +82,7 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
 
     public QueuePartitionStatus Describe()
     {
-        QueueCounts? counts = partition.Machine is { } machine ? CountsOf(machine.State) : null;
+        QueueCounts? counts = partition.Machine is { } machine ? CountsOf(machine.State, machine.Config) : null;
         (QueueBlocker blocker, string detail) = partition switch
         {
             { LoadProblem: { } problem } => (QueueBlocker.Coordinator, problem),
@@ -90,15 +96,20 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
         return new QueuePartitionStatus(Replica.Name, node.Self.Id, blocker, detail, counts);
     }
 
-    private QueueCounts CountsOf(QueueState state)
+    private QueueCounts CountsOf(QueueState state, QueueConfig config)
     {
         long end = Replica.Log.Bounds.HighWatermark.Value;
+        long start = state.Start;
+        long cursor = state.Head.Cursor;
+        long unscanned = Replica.Topic.GapsOf(Replica.Index).RecordsBetween(cursor, end) - state.Cancelled.CountBetween(cursor, end);
+        long firstUnscanned = unscanned > 0 ? cursor : end;
         return new QueueCounts
         {
-            Start = state.Start,
-            Cursor = state.Head.Cursor,
+            Start = start,
+            Cursor = cursor,
             End = end,
-            Ready = state.Entries.CountOf(Ready) + Replica.Topic.GapsOf(Replica.Index).RecordsBetween(state.Head.Cursor, end),
+            Ready = state.Entries.CountOf(Ready) + unscanned,
+            Unexamined = config.Filter.Length > 0 ? unscanned : 0,
             Held = state.Locks.Count,
             Waiting = state.Entries.CountOf(Scheduled) + state.Entries.CountOf(BackingOff),
             BlockedByKey = state.Entries.CountOf(BlockedByKey) + state.Parked.Values.Sum(parked => Math.Max(0, parked.Records)),
@@ -107,8 +118,10 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
             Dead = state.Head.Dead,
             Expired = state.Head.Expired,
             Filtered = state.Head.Filtered,
+            Cancelled = state.Head.Cancelled,
             InvalidSchedules = state.Head.InvalidSchedules,
-            OldestReadyAgeMs = OldestReadyAgeMs(state, end),
+            OldestReadyAgeMs = OldestReadyAgeMs(state, firstUnscanned, end),
+            OldestUnfinishedAgeMs = AgeOf(_oldestUnfinished.AppendedMsOf(start < cursor ? start : firstUnscanned, end)),
         };
     }
 
@@ -137,28 +150,14 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
             : (QueueBlocker.None, "");
     }
 
-    /// <summary>If the append time must be read from the disk, the age of the previous oldest record is reported meanwhile.</summary>
-    private long OldestReadyAgeMs(QueueState state, long end)
+    private long OldestReadyAgeMs(QueueState state, long firstUnscanned, long end)
     {
         long? ready = state.Order.Peek(includesSuspects: true);
-        var offset = new Offset(ready ?? state.Head.Cursor);
-        if (offset.Value >= end)
-        {
-            _oldest = (-1, 0);
-        }
-        else if (offset.Value != _oldest.Offset)
-        {
-            _oldest.Offset = offset.Value;
-            SliceReads.Run(
-                Replica,
-                partition.Reader.DecompressesMuch || Replica.Log.IsProbablyCold(offset, FirstRecord.LookAheadBytes),
-                () => FirstRecord.Find(Replica, Replica.Context.Stable, offset, new Offset(end), withAge: true),
-                first => _oldest.AppendedMs = first.AppendedMs);
-        }
-
-        long dueMs = Math.Max(_oldest.AppendedMs, ready is null ? 0 : state.Entries[offset.Value].DueMs);
-        return _oldest.AppendedMs == 0 ? 0 : Math.Max(0, node.NowMs - dueMs);
+        long appendedMs = _oldestReady.AppendedMsOf(ready ?? firstUnscanned, end);
+        return appendedMs == 0 ? 0 : AgeOf(Math.Max(appendedMs, ready is null ? 0 : state.Entries[ready.Value].DueMs));
     }
+
+    private long AgeOf(long timeMs) => timeMs == 0 ? 0 : Math.Max(0, node.NowMs - timeMs);
 
     private void LogLosses(long dropped, long expired, long nowMs)
     {

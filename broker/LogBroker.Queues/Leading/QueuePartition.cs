@@ -38,7 +38,7 @@ internal sealed class QueuePartition
         _config = QueueConfig.Of(queue);
         Key = new QueueStateKey(queue.Name, replica.Id, start.Generation);
         Reader = new DeliveryReader(replica);
-        Fetches = new WaitingFetches(replica, start.Generation, Reader, Wake);
+        Fetches = new WaitingFetches(node, replica, start.Generation, Reader, Wake);
         Monitor = new PartitionMonitor(node, this);
         Coordinator = new QueueStateClient(node, Key, Post);
         Coordinator.Read((head, items) => ConfirmAndLoad(head ?? new QueueHead { Cursor = start.Offset }, items));
@@ -58,6 +58,9 @@ internal sealed class QueuePartition
 
     /// <summary>Reads of the state that wait for the end of a poll. See <see cref="ReplicaQueues.Inspect"/>.</summary>
     public List<Action<Result<QueuePartition>>> Inspections { get; } = [];
+
+    /// <summary>The parts of another cluster's state that have arrived, until the last one does.</summary>
+    public StateImport? Import { get; set; }
 
     /// <summary>Null until the state is loaded, like the three properties after it.</summary>
     public QueueMachine? Machine { get; private set; }
@@ -216,7 +219,7 @@ internal sealed class QueuePartition
 
         state.RequestWrite(); // fences the previous leader
         _truncateAt = DivergenceOf(head);
-        state.Head.CursorEpoch = head.CursorEpoch > 0 || _truncateAt is not null ? head.CursorEpoch : EpochBefore(head.Cursor).Value;
+        state.Head.CursorEpoch = head.CursorEpoch > 0 || _truncateAt < head.Cursor ? head.CursorEpoch : EpochBefore(head.Cursor).Value;
         Machine = new QueueMachine(state, _config);
         Scanner = new QueueScanner(_node, Replica, Machine, Reader, Fetches, Wake);
         DeadLetters = new DeadLetterSender(_node, Replica, Key.Queue, Machine, Post, AfterCommit);
@@ -229,19 +232,26 @@ internal sealed class QueuePartition
 
     private Epoch EpochBefore(long offset) => Replica.Log.Epochs.At(new Offset(offset - 1));
 
-    /// <summary>The offset from which the log has lost records that the cursor has passed (Q7), or null.</summary>
+    /// <summary>The offset from which the log has lost records that the cursor has passed, or that are cancelled (Q7), or null.</summary>
     private long? DivergenceOf(QueueHead head)
     {
-        LogBounds bounds = Replica.Log.Bounds;
-        EpochRow[] later = [.. Replica.Log.Epochs.Markers.Where(marker => head.CursorEpoch > 0 && marker.Epoch.Value > head.CursorEpoch)];
-        long end = Offset.Max(bounds.LogStart, later is [var next, ..] ? Offset.Min(next.Start, bounds.End) : bounds.End).Value;
-        if (end >= head.Cursor)
+        long end = EndOfEpoch(head.CursorEpoch);
+        if (end < head.Cursor)
         {
-            return null;
+            QueueLog.Rewound(_node.Self.Log, ShownValue.Of(Key.Queue), Replica.Name.ToString(), head.Cursor, end);
+            return end;
         }
 
-        QueueLog.Rewound(_node.Self.Log, ShownValue.Of(Key.Queue), Replica.Name.ToString(), head.Cursor, end);
-        return end;
+        end = EndOfEpoch(head.CancelledEpoch);
+        return end < head.CancelledEnd && head.Cursor < head.CancelledEnd ? Math.Max(end, head.Cursor) : null;
+    }
+
+    /// <summary>The offset after this log's records of a leader epoch; the log's end if the epoch is unknown.</summary>
+    private long EndOfEpoch(int epoch)
+    {
+        LogBounds bounds = Replica.Log.Bounds;
+        EpochRow[] later = [.. Replica.Log.Epochs.Markers.Where(marker => epoch > 0 && marker.Epoch.Value > epoch)];
+        return Offset.Max(bounds.LogStart, later is [var next, ..] ? Offset.Min(next.Start, bounds.End) : bounds.End).Value;
     }
 
     /// <summary>Does all work that is possible now, and starts a write if none is in flight. Returns when to do more.</summary>
@@ -267,8 +277,9 @@ internal sealed class QueuePartition
         bool wasLimited = state.IsWriteHalfFull && !Coordinator.IsBusy; // work that did not fit can continue once this write has started
         if (!Coordinator.IsBusy)
         {
+            long expired = machine.ExpiredRecords;
             Fetches.Acquire(machine, Scanner.HasBacklog);
-            if (!Scanner.IsActive && !state.IsWriteHalfFull)
+            if (!Scanner.IsActive && !state.IsWriteHalfFull && machine.ExpiredRecords == expired)
             {
                 Fetches.MarkExamined();
             }

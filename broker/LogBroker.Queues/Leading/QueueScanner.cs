@@ -64,15 +64,21 @@ internal sealed class QueueScanner(
         }
 
         _isScanning = true;
+        QueueConfig config = machine.Config;
+        if (config.ObeysExpiry && node.Feature.Unsupported is not null)
+        {
+            config = config with { ObeysExpiry = false }; // Q29
+        }
+
         if (_filter.Length > 0)
         {
-            _filtered.Start(_filter, machine.Config, from, end, ScanBytesMax, OnScanned);
+            _filtered.Start(_filter, config, from, end, ScanBytesMax, OnScanned);
             return true;
         }
 
         bool findsFewReady = _isRescan || State.Parked.Count > 0 || State.Entries.CountOf(QueueEntryState.Scheduled) > ScanOffsetsMin;
         int bytes = findsFewReady ? ScanBytesMax : reader.BytesOf(Math.Max(missing, ScanOffsetsMin), ScanBytesMax);
-        var scan = new RecordScan(machine.Config, from, State.Settings.ScanRecordsMax);
+        var scan = new RecordScan(config, from, State.Settings.ScanRecordsMax);
         bool isSlow = reader.DecompressesMuch || replica.Log.IsProbablyCold(new Offset(from), bytes);
         SliceReads.Run(replica, isSlow, () => scan.Run(replica, end, bytes), OnScanned, from);
         return true;
@@ -85,7 +91,23 @@ internal sealed class QueueScanner(
         onScanned();
     }
 
-    /// <summary>Returns false if the scan has failed; a later poll tries again.</summary>
+    /// <summary>Holds up the scans until expiry times may be stored (Q29). After a failure, the next scan tries again.</summary>
+    private void UseFeature()
+    {
+        _isScanning = true;
+        replica.Context.Env.Threads.Start(async () =>
+        {
+            BrokerError? error = await node.Feature.Use();
+            replica.Post(() =>
+            {
+                Problem = error is null ? null : $"a record that expires waits for the controller: {error.Message}";
+                _isScanning = false;
+                onScanned();
+            });
+        });
+    }
+
+    /// <summary>Returns false if the scan has failed or must be repeated; a later poll tries again.</summary>
     private bool TryApplyScanned()
     {
         using RecordScan? scan = _scanned;
@@ -95,11 +117,17 @@ internal sealed class QueueScanner(
             return true;
         }
 
+        if (scan.HasExpiries && !node.Feature.IsInUse)
+        {
+            UseFeature();
+            return false;
+        }
+
         Problem = scan.Error?.Message;
         reader.DecompressesMuch = scan.HasDecompressedMuch;
         if (scan.Error is null && _isRescan)
         {
-            machine.Cursor.Rescan(scan.Records, scan.From, scan.Next);
+            machine.Cursor.Rescan(scan.Records, scan.From, scan.Next, machine.NowMs);
         }
         else if (scan.Error is null)
         {

@@ -7,7 +7,7 @@ namespace LogBroker.Queues;
 /// The fetches that wait at one partition of a queue, oldest first, and the acquisitions that wait for their commit. Used only from the
 /// partition's loop.
 /// </summary>
-internal sealed class WaitingFetches(PartitionReplica replica, long generation, DeliveryReader reader, Action onChanged)
+internal sealed class WaitingFetches(QueueNode node, PartitionReplica replica, long generation, DeliveryReader reader, Action onChanged)
 {
     /// <summary>More separate reads than this would hold up the loop.</summary>
     private const int InlineRangesMax = 64;
@@ -140,36 +140,38 @@ internal sealed class WaitingFetches(PartitionReplica replica, long generation, 
             return;
         }
 
-        var delivery = new QueueDelivery(replica.Name, null, [.. read.Found.Span], read.Batches)
+        long nowMs = machine.State.HasExpiries ? node.NowMs : 0;
+        AcquiredRanges live = machine.WithoutExpired(read.Found, nowMs);
+        var delivery = new QueueDelivery(replica.Name, null, [.. live.Span], read.Batches)
         {
             Generation = generation,
             LockMs = machine.Config.LockMs,
+            ExpiresInMs = machine.ExpiresInMs(live, nowMs),
         };
-        bool isDelivered = read.Found.Records > 0 && acquisition.Fetch.TryDeliver(delivery);
+        bool isDelivered = live.Records > 0 && acquisition.Fetch.TryDeliver(delivery);
         if (isDelivered)
         {
-            machine.OnDelivered(read.Found, replica.Self.MonotonicMs);
-            Delivered += read.Found.Records;
+            machine.OnDelivered(live, replica.Self.MonotonicMs);
+            Delivered += live.Records;
         }
         else
         {
             delivery.Dispose();
         }
 
-        foreach (long offset in isDelivered && read.Found.Records == acquisition.Ranges.Records ? [] : acquisition.Ranges.Offsets)
+        foreach (long offset in isDelivered && live.Records == acquisition.Ranges.Records ? [] : acquisition.Ranges.Offsets)
         {
-            bool isFound = read.Found.Overlap(offset, offset + 1) > 0;
-            if (!isFound || !isDelivered)
+            if (!isDelivered || live.Overlap(offset, offset + 1) == 0)
             {
-                machine.OnNotDelivered(offset, isGone: !isFound && offset < read.Next);
+                machine.OnNotDelivered(offset, isGone: read.Found.Overlap(offset, offset + 1) == 0 && offset < read.Next);
             }
         }
 
-        if (read is { Found.Records: 0, Error: null or { Code: ErrorCode.OffsetOutOfRange } })
+        if (live.Records == 0 && read.Error is null or { Code: ErrorCode.OffsetOutOfRange })
         {
             WaitAgain(acquisition);
         }
-        else if (read is { Found.Records: 0, Error: { } error })
+        else if (live.Records == 0 && read.Error is { } error)
         {
             acquisition.Fetch.OnNothingDelivered(acquisition.Ranges.Records, acquisition.RecordBytes);
             acquisition.Fetch.Fail(replica.Name, error, wasExamined: false); // the call above has made it unexamined again

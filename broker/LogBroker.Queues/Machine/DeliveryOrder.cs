@@ -20,6 +20,7 @@ internal sealed class DeliveryOrder(EntryTable entries, Dictionary<ulong, Parked
     private readonly MinHeap<long> _suspects = new();
     private readonly MinHeap<long> _ready = new(); // may also have offsets that a lower one of their key has displaced since
     private readonly HashSet<long> _postponed = []; // ready, but in neither heap
+    private int _cancelled; // since the last rebuild; the heaps may still have their offsets
 
     /// <summary>Ready entries that any worker can take.</summary>
     public int ReadyCount => entries.CountOf(Ready) - _suspects.Count - _postponed.Count;
@@ -28,7 +29,7 @@ internal sealed class DeliveryOrder(EntryTable entries, Dictionary<ulong, Parked
 
     public long NextDueMs => _timers.Count > 0 ? _timers.Min.DueMs : long.MaxValue;
 
-    public long MemoryBytes => (16L * _timers.Count) + (8L * (entries.Count - _timers.Count)) + (40L * _keys.Count);
+    public long MemoryBytes => (16L * _timers.Count) + (8L * Math.Max(0, entries.Count - _timers.Count)) + (40L * _keys.Count);
 
     public int BlockedCountOf(ulong key) => _keys.GetValueOrDefault(key).Blocked?.Count ?? 0;
 
@@ -84,7 +85,11 @@ internal sealed class DeliveryOrder(EntryTable entries, Dictionary<ulong, Parked
     {
         for (int i = 0; i < WakeStepMax && NextDueMs <= nowMs; i++)
         {
-            Offer(_timers.Pop().Offset);
+            long offset = _timers.Pop().Offset;
+            if (_cancelled == 0 || entries.Contains(offset))
+            {
+                Offer(offset);
+            }
         }
     }
 
@@ -124,6 +129,26 @@ internal sealed class DeliveryOrder(EntryTable entries, Dictionary<ulong, Parked
         }
     }
 
+    /// <summary>Forgets an entry that was cancelled and removed. Its offset must never get an entry again.</summary>
+    public void OnCancelled(long offset, in QueueEntry entry)
+    {
+        if (++_cancelled > entries.Count)
+        {
+            Rebuild(); // frees what the heaps keep of cancelled entries, at a constant cost for each
+            return;
+        }
+
+        if (!_postponed.Remove(offset) && entry is { State: Ready, IsSuspect: true })
+        {
+            _suspects.Remove(offset);
+        }
+
+        if (_keys.TryGetValue(entry.Key, out (long Active, MinHeap<long>? Blocked) key) && key.Active == offset)
+        {
+            OnActiveEnded(entry.Key);
+        }
+    }
+
     /// <summary>Checks a key again, because fewer of its records are parked now.</summary>
     public void OnRescanned(ulong hash)
     {
@@ -141,6 +166,7 @@ internal sealed class DeliveryOrder(EntryTable entries, Dictionary<ulong, Parked
         _suspects.Clear();
         _ready.Clear();
         _postponed.Clear();
+        _cancelled = 0;
         foreach (long offset in entries.OffsetsFrom(0))
         {
             if (entries[offset] is { Key: not 0, State: not DeadLettering } entry && (entry.State == Held || entry.Failures > 0))
@@ -179,7 +205,12 @@ internal sealed class DeliveryOrder(EntryTable entries, Dictionary<ulong, Parked
             return;
         }
 
-        if (key.Blocked is not { } blocked)
+        while (_cancelled > 0 && key.Blocked is { Count: > 0 } && !entries.Contains(key.Blocked.Min))
+        {
+            key.Blocked.Pop();
+        }
+
+        if (key.Blocked is not { Count: > 0 } blocked)
         {
             _keys.Remove(hash);
         }

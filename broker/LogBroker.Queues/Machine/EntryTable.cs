@@ -17,6 +17,9 @@ internal sealed class EntryTable(int pageBits, int keyBytes)
 
     public int Count { get; private set; }
 
+    /// <summary>Changes whenever a page does.</summary>
+    public long Version { get; private set; }
+
     public long MemoryBytes => ((long)Count * QueueEntry.Bytes) + ((long)_pages.Count * PageMemoryBytes);
 
     /// <summary>An upper bound on the stored size of the changed pages.</summary>
@@ -84,6 +87,7 @@ internal sealed class EntryTable(int pageBits, int keyBytes)
 
     public void MarkChanged(long offset)
     {
+        Version++;
         if (PageOf(offset) is { IsChanged: false } page)
         {
             page.IsChanged = true;

@@ -61,6 +61,23 @@ internal sealed class MinHeap<T>
         return min;
     }
 
+    /// <summary>Takes time in proportion to the size of the heap.</summary>
+    public void Remove(T item)
+    {
+        int at = Array.IndexOf(_items, item, 0, Count);
+        if (at < 0)
+        {
+            return;
+        }
+
+        for (; at > 0; at = (at - 1) / 2)
+        {
+            _items[at] = _items[(at - 1) / 2];
+        }
+
+        Pop();
+    }
+
     public void Clear()
     {
         _items = [];

@@ -3,19 +3,6 @@ using ParkedKey = LogBroker.Protocol.Peer.V1.QueueHead.Types.ParkedKey;
 
 namespace LogBroker.Queues;
 
-/// <summary>A deliverable record, as a scan of the log found it.</summary>
-/// <param name="Offset">Its offset.</param>
-/// <param name="Key">See <see cref="QueueEntry.Key"/>.</param>
-/// <param name="DueMs">Its <c>deliver-at</c> time; 0 without one, or <see cref="InvalidSchedule"/>.</param>
-/// <param name="ContinuesBatch">See <see cref="QueueEntry.ContinuesBatch"/>.</param>
-internal readonly record struct ScannedRecord(long Offset, ulong Key, long DueMs, bool ContinuesBatch = false)
-{
-    public const long InvalidSchedule = -1;
-
-    /// <summary>The number of earlier records in its scan that did not match the filter.</summary>
-    public int FilteredBefore { get; init; }
-}
-
 /// <summary>
 /// Keeps the entries in step with the log: adds those of scanned records, and removes those of deleted records. Pure. Rule numbers refer
 /// to docs/internals/queues.md.
@@ -42,22 +29,26 @@ internal sealed class QueueCursor(QueueState state)
     {
         foreach (ScannedRecord record in records)
         {
+            if (state.Cancelled.Contains(record.Offset))
+            {
+                continue;
+            }
+
             if (record.DueMs == ScannedRecord.InvalidSchedule)
             {
                 state.Head.InvalidSchedules++;
             }
 
-            if (record.DueMs > nowMs)
+            if (record.DueMs > nowMs && record.Failure is null)
             {
-                state.Entries.Add(record.Offset, new() { State = QueueEntryState.Scheduled, Key = record.Key, DueMs = record.DueMs });
-                state.Order.Delay(record.Offset, record.DueMs);
+                AddScheduled(record);
             }
             else if (record.Key == 0 || !TryPark(record))
             {
                 AddDue(record);
             }
 
-            if (state.IsWriteHalfFull)
+            if (state.IsWriteHalfFull || (record.Failure is not null && state.IsDeadLetteringFull))
             {
                 next = record.Offset + 1;
                 filtered = record.FilteredBefore;
@@ -73,7 +64,7 @@ internal sealed class QueueCursor(QueueState state)
     }
 
     /// <summary>Gives entries to the records of parked keys in a range before the cursor (Q16).</summary>
-    public void Rescan(ReadOnlySpan<ScannedRecord> records, long from, long next)
+    public void Rescan(ReadOnlySpan<ScannedRecord> records, long from, long next, long nowMs)
     {
         ParkedKey[] covered = [.. state.Parked.Values.Where(parked => parked.From >= from && parked.From <= next)];
         Dictionary<ulong, ParkedKey> filling = covered.ToDictionary(parked => parked.Key);
@@ -81,10 +72,11 @@ internal sealed class QueueCursor(QueueState state)
         {
             // A record that has an entry was scheduled when the cursor passed it.
             if (filling.TryGetValue(record.Key, out ParkedKey? parked) && record.Offset >= parked.From
-                && !state.Entries.Contains(record.Offset))
+                && !state.Entries.Contains(record.Offset) && !state.Cancelled.Contains(record.Offset))
             {
                 parked.From = record.Offset;
-                if (state.IsWriteHalfFull || (HasEnoughEntries(record.Key) && state.Order.IsActive(record.Key)))
+                if (state.IsWriteHalfFull || (record.Failure is not null && state.IsDeadLetteringFull)
+                    || (HasEnoughEntries(record.Key) && state.Order.IsActive(record.Key)))
                 {
                     filling.Remove(record.Key);
                     continue;
@@ -92,7 +84,7 @@ internal sealed class QueueCursor(QueueState state)
 
                 parked.From = record.Offset + 1;
                 parked.Records--;
-                AddDue(record);
+                Add(record, nowMs);
             }
         }
 
@@ -102,7 +94,7 @@ internal sealed class QueueCursor(QueueState state)
         }
     }
 
-    /// <summary>Makes a finished record ready again (Q19).</summary>
+    /// <summary>Gives a finished record a new entry, which does not expire (Q19).</summary>
     public RedriveOutcome Redrive(ScannedRecord record, long nowMs)
     {
         if (record.Offset < Math.Max(_trimmedTo, state.Head.DeletableBefore))
@@ -110,19 +102,66 @@ internal sealed class QueueCursor(QueueState state)
             return RedriveOutcome.Gone;
         }
 
-        if (record.Offset >= state.Head.Cursor || state.Entries.Contains(record.Offset)
-            || record.Offset >= state.Parked.GetValueOrDefault(record.Key)?.From)
+        if (record.Offset >= state.Head.Cursor || state.Entries.Contains(record.Offset) || IsParked(record)
+            || state.Cancelled.Contains(record.Offset))
         {
             return RedriveOutcome.NotFinished;
         }
 
-        AddDue(record with { DueMs = nowMs });
+        Add(record with { DueMs = Math.Max(record.DueMs, nowMs), ExpiresMs = 0, Failure = null }, nowMs);
         return RedriveOutcome.Redriven;
+    }
+
+    /// <summary>Finishes a committed record that no worker holds (Q28).</summary>
+    /// <param name="offset">Its offset.</param>
+    /// <param name="key">The hash of its key; null if the log has no deliverable record there.</param>
+    /// <param name="epoch">The leader epoch of the offset.</param>
+    public CancelOutcome Cancel(long offset, ulong? key, Epoch epoch)
+    {
+        if (state.Cancelled.Contains(offset))
+        {
+            return CancelOutcome.Cancelled;
+        }
+
+        if (state.Entries.Contains(offset))
+        {
+            QueueEntry entry = state.Entries[offset];
+            if (entry.State is QueueEntryState.Held or QueueEntryState.DeadLettering)
+            {
+                return entry.State == QueueEntryState.Held ? CancelOutcome.Held : CancelOutcome.Finished;
+            }
+
+            state.Remove(offset);
+            state.Order.OnCancelled(offset, entry);
+        }
+        else if (key is null || (offset < state.Head.Cursor && !IsParked(new ScannedRecord(offset, key.Value, 0))))
+        {
+            return CancelOutcome.Finished;
+        }
+        else if (offset < state.Head.Cursor)
+        {
+            state.Parked[key.Value].Records--;
+        }
+
+        state.Cancelled.Add(offset);
+        state.Head.Cancelled++;
+        if (offset >= state.Head.CancelledEnd)
+        {
+            state.Head.CancelledEnd = offset + 1;
+            state.Head.CancelledEpoch = epoch.Value;
+        }
+
+        return CancelOutcome.Cancelled;
     }
 
     /// <summary>Expires the records before the log start (Q20), but still writes their dead letters. Stops if the write is full.</summary>
     public void TrimBefore(long logStart, IReadOnlyList<OffsetGap> gaps)
     {
+        while (!state.IsWriteHalfFull && state.Cancelled.TryRemoveFirstBefore(_trimmedTo))
+        {
+            state.RequestWrite();
+        }
+
         if (logStart <= _trimmedTo)
         {
             return;
@@ -139,7 +178,8 @@ internal sealed class QueueCursor(QueueState state)
         _trimmedTo = logStart;
         if (state.Head.Cursor < logStart)
         {
-            state.Head.Expired += gaps.RecordsBetween(state.Head.Cursor, logStart);
+            state.Head.Expired +=
+                gaps.RecordsBetween(state.Head.Cursor, logStart) - state.Cancelled.CountBetween(state.Head.Cursor, logStart);
             state.Head.Cursor = logStart;
             state.Head.CursorEpoch = Epoch.None.Value;
             state.RequestWrite();
@@ -152,9 +192,22 @@ internal sealed class QueueCursor(QueueState state)
         }
     }
 
+    /// <summary>Makes the next <see cref="TrimBefore"/> look at all entries, because an import may have added older ones.</summary>
+    public void TrimAgain() => _trimmedTo = 0;
+
     /// <summary>Forgets the records from an offset on, which the log has lost (Q7). Returns false if it needs another write.</summary>
     public bool TryTruncate(long end, Epoch epoch)
     {
+        if (!TryTruncateCancelled(end, epoch))
+        {
+            return false;
+        }
+
+        if (end >= state.Head.Cursor)
+        {
+            return true;
+        }
+
         state.Head.DeletableBefore = Math.Min(state.Head.DeletableBefore, end);
         Remove(state.Entries.OffsetsFrom(end));
         if (state.Head.Plan?.Offsets.Any(offset => offset >= end) == true)
@@ -178,6 +231,28 @@ internal sealed class QueueCursor(QueueState state)
         state.RequestWrite();
         return true;
     }
+
+    private bool TryTruncateCancelled(long end, Epoch epoch)
+    {
+        while (state.Cancelled.TryClearLastFrom(end))
+        {
+            if (state.IsWriteFull)
+            {
+                return false;
+            }
+        }
+
+        if (state.Head.CancelledEnd > end)
+        {
+            state.Head.CancelledEnd = end;
+            state.Head.CancelledEpoch = epoch.Value;
+            state.RequestWrite();
+        }
+
+        return true;
+    }
+
+    private bool IsParked(ScannedRecord record) => record.Offset >= state.Parked.GetValueOrDefault(record.Key)?.From;
 
     private int Remove(IEnumerable<long> offsets)
     {
@@ -231,11 +306,38 @@ internal sealed class QueueCursor(QueueState state)
         state.RequestWrite();
     }
 
+    private void Add(ScannedRecord record, long nowMs)
+    {
+        if (record.DueMs > nowMs && record.Failure is null)
+        {
+            AddScheduled(record);
+        }
+        else
+        {
+            AddDue(record);
+        }
+    }
+
+    private void AddScheduled(ScannedRecord record)
+    {
+        state.Entries.Add(record.Offset, new() { State = QueueEntryState.Scheduled, Key = record.Key, DueMs = record.DueMs });
+        state.SetExpiry(record.Offset, record.ExpiresMs);
+        state.Order.Delay(record.Offset, record.DueMs);
+    }
+
     private void AddDue(ScannedRecord record)
     {
+        if (record.Failure is { } failure)
+        {
+            state.Entries.Add(record.Offset, new() { State = QueueEntryState.DeadLettering, Key = record.Key });
+            state.AddFailure(record.Offset, failure);
+            return;
+        }
+
         state.Entries.Add(
             record.Offset,
             new() { State = QueueEntryState.Ready, Key = record.Key, DueMs = record.DueMs, ContinuesBatch = record.ContinuesBatch });
+        state.SetExpiry(record.Offset, record.ExpiresMs);
         state.Order.Offer(record.Offset);
     }
 }

@@ -1,5 +1,3 @@
-using LogBroker.Protocol.Peer.V1;
-
 namespace LogBroker.Queues;
 
 /// <summary>
@@ -35,9 +33,11 @@ internal sealed class QueueMachine(QueueState state, QueueConfig config)
     /// <summary>Records that were dropped for lack of a dead-letter topic, since the state was loaded.</summary>
     public long Dropped { get; private set; }
 
+    /// <summary>Records that expired when they would have been acquired, since the state was loaded.</summary>
+    public long ExpiredRecords { get; private set; }
+
     /// <summary>How many more records all workers together may acquire.</summary>
-    public int FreeLocks =>
-        state.DeadLettering.Count >= state.Settings.DeadLetteringMax ? 0 : Math.Max(0, Config.LocksMax - state.Locks.Count);
+    public int FreeLocks => state.IsDeadLetteringFull ? 0 : Math.Max(0, Config.LocksMax - state.Locks.Count);
 
     /// <summary>How many more records a worker may acquire. It holds at most half of the locks that the others leave free (Q12).</summary>
     public int FreeLocksFor(Holder holder)
@@ -68,12 +68,16 @@ internal sealed class QueueMachine(QueueState state, QueueConfig config)
         state.Order.Wake(nowMs);
     }
 
-    /// <summary>Locks the lowest ready records for a worker. The locks run from <see cref="OnDelivered"/>. Null if there is none.</summary>
+    /// <summary>
+    /// Locks the lowest ready records for a worker, and dead-letters those that have expired (Q27). The locks run from
+    /// <see cref="OnDelivered"/>. Null if there is none.
+    /// </summary>
     public AcquiredRanges? Acquire(Holder holder, int recordsMax, bool roundsUpToBatch)
     {
         AcquiredRanges? acquired = null;
         bool takesSuspect = state.Locks.CountOf(holder).Suspects == 0;
-        for (int free = FreeLocksFor(holder); free > 0 && !state.IsWriteFull && state.Order.Peek(takesSuspect) is { } offset; free--)
+        int free = FreeLocksFor(holder);
+        while (free > 0 && !state.IsWriteFull && state.Order.Peek(takesSuspect) is { } offset)
         {
             ref QueueEntry entry = ref state.Entries[offset];
             if (acquired?.Records >= recordsMax && !(roundsUpToBatch && entry.ContinuesBatch && offset == acquired.Last + 1))
@@ -81,8 +85,21 @@ internal sealed class QueueMachine(QueueState state, QueueConfig config)
                 break;
             }
 
+            if (offset < acquired?.Last)
+            {
+                break; // it has waited for an expired record of its key, and the ranges of a delivery ascend
+            }
+
             state.Order.Take(ref entry);
             state.Entries.MarkChanged(offset);
+            if (HasExpired(offset, NowMs))
+            {
+                Expire(offset);
+                free = Math.Min(free, FreeLocks);
+                continue;
+            }
+
+            free--;
             state.Locks.Add(offset, new RecordLock(holder, entry.IsSuspect));
             takesSuspect &= !entry.IsSuspect;
             (acquired ??= new AcquiredRanges()).Add(offset, offset, entry.Failures + 1);
@@ -90,6 +107,29 @@ internal sealed class QueueMachine(QueueState state, QueueConfig config)
 
         return acquired;
     }
+
+    /// <summary>Leaves out the acquired records that have expired while they were committed and read.</summary>
+    public AcquiredRanges WithoutExpired(AcquiredRanges acquired, long nowMs)
+    {
+        if (!state.HasExpiries)
+        {
+            return acquired;
+        }
+
+        var unexpired = new AcquiredRanges();
+        foreach (long offset in acquired.Offsets.Where(offset => !HasExpired(offset, nowMs)))
+        {
+            acquired.Overlap(offset, offset + 1, addTo: unexpired);
+        }
+
+        return unexpired;
+    }
+
+    /// <summary>See <see cref="QueueDelivery.ExpiresInMs"/>.</summary>
+    public long[] ExpiresInMs(AcquiredRanges unexpired, long nowMs) =>
+        state.HasExpiries && unexpired.Offsets.Any(offset => state.ExpiresMsOf(offset) != 0)
+            ? [.. unexpired.Offsets.Select(state.ExpiresMsOf).Select(expiresMs => expiresMs == 0 ? 0 : expiresMs - nowMs)]
+            : [];
 
     /// <summary>Starts the locks of acquired records.</summary>
     public void OnDelivered(AcquiredRanges delivered, long monotonicMs)
@@ -191,7 +231,14 @@ internal sealed class QueueMachine(QueueState state, QueueConfig config)
         }
     }
 
-    private static string Truncate(string text, int charsMax) => text.Length > charsMax ? text[..charsMax] : text;
+    private bool HasExpired(long offset, long nowMs) => state.ExpiresMsOf(offset) is not 0 and long expiresMs && expiresMs <= nowMs;
+
+    private void Expire(long offset)
+    {
+        DateTime time = DateTimeOffset.FromUnixTimeMilliseconds(state.ExpiresMsOf(offset)).UtcDateTime;
+        ExpiredRecords++;
+        DeadLetter(offset, new FailureReason("Expired", $"the job expired at {time:O}", ""));
+    }
 
     private void Finish(long offset)
     {
@@ -259,11 +306,6 @@ internal sealed class QueueMachine(QueueState state, QueueConfig config)
             return;
         }
 
-        state.AddFailure(offset, new StoredFailure
-        {
-            ErrorType = Truncate(reason.ErrorType, 200),
-            Reason = reason.Reason.Length > 0 ? Truncate(reason.Reason, 1_000) : "the worker gave no reason",
-            Details = Truncate(reason.Details, state.DeadLettering.Count < state.Settings.DeadLetteringMax ? 8_000 : 0),
-        });
+        state.AddFailure(offset, reason);
     }
 }

@@ -12,8 +12,8 @@ internal sealed class QueueCounters(Meter meter)
         "logbroker_queue_failures_total", null, "Attempts that were released or rejected, or whose lock or session ended, by queue.");
 
     public Counter<long> Finished { get; } = meter.CreateCounter<long>(
-        "logbroker_queue_finished_total", null, "Records finished, by queue and outcome: accepted, dead, expired or filtered.");
+        "logbroker_queue_finished_total", null, "Records finished, by queue and outcome: accepted, dead, cancelled, expired or filtered.");
 
     public Counter<long> InvalidSchedules { get; } = meter.CreateCounter<long>(
-        "logbroker_queue_invalid_schedules_total", null, "Records with an unreadable deliver-at header, delivered at once, by queue.");
+        "logbroker_queue_invalid_schedules_total", null, "Records with an unreadable deliver-at header, which become dead letters, by queue.");
 }

@@ -19,10 +19,13 @@ internal sealed class QueueNode(LocalNode self, QueueSettings settings, ClusterV
 
     public QueueCounters Counters => counters;
 
+    /// <summary>Set before the broker starts.</summary>
+    public QueueFeature Feature { get; set; } = null!;
+
     /// <summary>See <see cref="IQueues.UseFilters"/>.</summary>
     public Func<SearchExpression, IScanFilter>? OpenFilter { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    /// <summary>The time for schedules and backoff, in Unix milliseconds.</summary>
+    /// <summary>The time for schedules, backoff and expiry, in Unix milliseconds.</summary>
     public long NowMs => self.EarliestClockMs + Volatile.Read(ref _advancedMs);
 
     public long MemoryBytes => Volatile.Read(ref _memoryBytes);

@@ -7,7 +7,7 @@ namespace LogBroker.Queues;
 
 /// <summary>
 /// The deliverable records in one slice of a log: no transaction markers, and with read_committed no aborted records (Q6). Only batch
-/// headers are read unless the queue needs keys or schedules, or there is a filter. Runs on any thread; dispose it to return its
+/// headers are read unless the queue needs keys or times, or there is a filter. Runs on any thread; dispose it to return its
 /// memory to the pool.
 /// </summary>
 internal sealed class RecordScan(QueueConfig config, long from, int recordsMax, IRecordMatcher? filter = null) : IDisposable
@@ -37,6 +37,9 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax, 
     /// <summary>The number of records in the scanned range that did not match the filter.</summary>
     public int Filtered { get; private set; }
 
+    /// <summary>True if one of its records has an expiry time.</summary>
+    public bool HasExpiries { get; private set; }
+
     public BrokerError? Error { get; set; }
 
     public ReadOnlySpan<ScannedRecord> Records => _records.AsSpan(0, _count);
@@ -51,7 +54,9 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax, 
     /// <summary>Never 0. Keys with the same hash share their order, which is safe.</summary>
     public static ulong HashOf(ReadOnlySpan<byte> key) => XxHash3.HashToUInt64(key) | 1;
 
-    /// <summary>Scans at least one offset, unless it fails. The end must not be after <see cref="EndOf"/>.</summary>
+    /// <summary>
+    /// Scans at least one offset, unless it fails. Between <see cref="EndOf"/> and the high watermark, records may yet be aborted.
+    /// </summary>
     public RecordScan Run(PartitionReplica replica, long end, int bytesMax)
     {
         AbortedTransactions aborted = config.ReadsCommitted ? replica.Context.Stable.Aborted : default;
@@ -90,23 +95,14 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax, 
 
     public void Dispose() => ArrayPool<ScannedRecord>.Shared.Return(_records);
 
-    private static long DueMsOf(in LogRecord record)
-    {
-        if (!record.Headers.TryGet(DeliverAtHeader.KeyUtf8, out ReadOnlyMemory<byte>? text))
-        {
-            return 0;
-        }
-
-        return DeliverAtHeader.TryParse(text.GetValueOrDefault().Span, out long ms) ? ms : ScannedRecord.InvalidSchedule;
-    }
-
     private void AddBatch(ReadOnlyMemory<byte> bytes, RecordMemory memory)
     {
         var batch = new RecordBatch(bytes.Span);
         long first = batch.BaseOffset.Value;
         long offset = Math.Max(from, batch.BaseOffset.Value);
         ulong sharedKey = config.Order == QueueOrder.Partition ? PartitionKey : 0;
-        bool needsRecords = config.Order == QueueOrder.Key || config.Schedules || filter is not null
+        bool needsTimes = RecordTimes.AreNeededBy(config);
+        bool needsRecords = config.Order == QueueOrder.Key || needsTimes || filter is not null
             || batch.RecordsCount <= batch.LastOffsetDelta;
         if (needsRecords && RecordReader.TryOpen(bytes, InflationBounds.BytesMax, memory, out RecordReader reader) is null)
         {
@@ -124,7 +120,8 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax, 
 
                     if (offset < Next && Matches(record))
                     {
-                        Add(new ScannedRecord(offset, key, config.Schedules ? DueMsOf(record) : 0, offset > first));
+                        var scanned = new ScannedRecord(offset, key, 0, offset > first);
+                        Add(needsTimes ? RecordTimes.AddTo(scanned, record, config) : scanned);
                     }
 
                     offset++;
@@ -171,6 +168,7 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax, 
         if (record.Offset < Next)
         {
             _records[_count++] = record with { FilteredBefore = Filtered };
+            HasExpiries |= record.ExpiresMs != 0;
             if (_count == recordsMax)
             {
                 Next = record.Offset + 1;

@@ -59,6 +59,15 @@ public sealed record QueueConfig
     /// <summary>True to obey the header <c>deliver-at</c>.</summary>
     public bool Schedules { get; init; }
 
+    /// <summary>True to obey the header <c>expires-at</c>.</summary>
+    public bool ObeysExpiry { get; init; }
+
+    /// <summary>How long after it is due a record expires; null for no limit.</summary>
+    public long? TtlMs { get; init; }
+
+    /// <summary>Tells the queue's dead letters from those of an earlier queue of its name; "" if it has none.</summary>
+    public string Id { get; init; } = "";
+
     /// <summary>The query that a record must match to be delivered, valid and normalized; "" for none.</summary>
     public string Filter { get; init; } = "";
 

@@ -28,6 +28,8 @@ public static class QueueConfigKeys
 
     private const string DurationPrefix = "by_duration:";
     private const long BackoffMsMax = 365L * 24 * 3600 * 1000;
+    private const long TtlMsMax = 100 * BackoffMsMax;
+    private const int IdCharsMax = 64;
 
     /// <summary>All keys.</summary>
     public static IReadOnlyList<QueueConfigKey> All { get; } =
@@ -45,29 +47,17 @@ public static class QueueConfigKeys
         Flag("errors.deadletterqueue.copy.record.enable", false, (c, on) => c with { CopiesDeadRecords = on }),
         Choice("queue.order", ["none", "key", "partition"], (c, i) => c with { Order = (QueueOrder)i }),
         Flag("queue.schedule", false, (c, on) => c with { Schedules = on }),
+        Flag(NewQueueSettings.ExpiryKey, false, (c, on) => c with { ObeysExpiry = on }),
+        Number(NewQueueSettings.TtlKey, -1, -1, TtlMsMax, (c, n) => n == 0 ? null : c with { TtlMs = n > 0 ? n : null })
+            with { Allowed = $"1 to {TtlMsMax}, or -1 for no limit" },
         new(Filter, "", TypeCode.String, $"a query on one line, of at most {FilterBytesMax} bytes, or an empty value", FilterBy),
         Number("queue.backoff.ms", 0, 0, BackoffMsMax, (c, n) => c with { BackoffMs = n }),
         Number("queue.backoff.max.ms", 0, 0, BackoffMsMax, (c, n) => c with { BackoffMsMax = n }),
+        new(NewQueueSettings.IdKey, "", TypeCode.String, $"up to {IdCharsMax} letters and digits", WithId),
     ];
 
     /// <summary>The key with this name, or null.</summary>
     public static QueueConfigKey? Find(string name) => All.FirstOrDefault(key => key.Name == name);
-
-    /// <summary>The settings that an explicitly created queue gets in place of Kafka's defaults.</summary>
-    public static IReadOnlyDictionary<string, string> AtCreation(string firstTopic) => new Dictionary<string, string>
-    {
-        ["share.auto.offset.reset"] = "earliest",
-        ["share.isolation.level"] = "read_committed",
-        ["share.record.lock.duration.ms"] = "10000",
-        ["share.delivery.count.limit"] = "5",
-        ["share.partition.max.record.locks"] = "10000",
-        [DeadLetterTopic] = firstTopic + ".dead",
-        ["errors.deadletterqueue.copy.record.enable"] = "true",
-        ["queue.order"] = "key",
-        ["queue.schedule"] = "true",
-        ["queue.backoff.ms"] = "1000",
-        ["queue.backoff.max.ms"] = "30000",
-    };
 
     /// <summary>Applies overrides to the defaults, or returns InvalidConfig for the first that is wrong.</summary>
     public static Result<QueueConfig> Resolve(IReadOnlyDictionary<string, string> overrides)
@@ -126,6 +116,9 @@ public static class QueueConfigKeys
         topic.Length == 0 || (TopicName.Check(topic) is null && !TopicName.IsInternal(topic))
             ? config with { DeadLetterTopic = topic }
             : null;
+
+    private static QueueConfig? WithId(QueueConfig config, string id) =>
+        id.Length <= IdCharsMax && id.All(char.IsAsciiLetterOrDigit) ? config with { Id = id } : null;
 
     private static QueueConfig? FilterBy(QueueConfig config, string text) =>
         Encoding.UTF8.GetByteCount(text) <= FilterBytesMax && !text.Contains('\n') && SubscriptionFilter.Parse(text).IsOk

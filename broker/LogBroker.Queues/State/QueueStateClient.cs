@@ -13,10 +13,12 @@ internal sealed class QueueStateClient(QueueNode node, QueueStateKey key, Action
     private const int TimeoutMsMax = 15_000;
     private const int RetryMs = 50;
 
-    private readonly ulong _writer = node.Calls.RandomId() | 1;
     private (ulong Writer, long Number) _stored;
     private (QueuePeerRequest Request, Action<QueuePeerResponse> Done, long SinceMs)? _call;
     private string? _lastError;
+
+    /// <summary>The random id under which it writes.</summary>
+    public ulong Writer { get; } = node.Calls.RandomId() | 1;
 
     public bool IsBusy => _call is not null;
 
@@ -36,7 +38,7 @@ internal sealed class QueueStateClient(QueueNode node, QueueStateKey key, Action
 
     public void Write(QueueHead head, List<QueueStateItem> items, Action committed)
     {
-        head.Writer = _writer;
+        head.Writer = Writer;
         head.WriteNumber = _stored.Number + 1;
         QueuePeerRequest request = NewRequest();
         request.WriteState = new() { PreviousWriter = _stored.Writer, Head = head, Items = { items } };

@@ -93,6 +93,11 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
         validateOnly: offsets.Count == 0,
         $"redrove offsets of {partition} in queue {queue}: {string.Join(", ", offsets)}");
 
+    public async Task<Result<CancelOutcome[]>> Cancel(string queue, TopicPartition partition, IReadOnlyList<long> offsets) => Audit(
+        await broker.Queues.Cancel(queue, partition, offsets, cancellation),
+        validateOnly: offsets.Count == 0,
+        $"requested to cancel offsets of {partition} in queue {queue}: {string.Join(", ", offsets)}");
+
     /// <summary>Audited before it starts, because it may fail after some of the objects have moved.</summary>
     public Task<Result<SetAsideHistoryResponse>> SetAsideHistory(SetAsideHistoryRequest request)
     {

@@ -69,7 +69,7 @@ internal static class QueuePermissions
         string? topic = change.Settings.TryGetValue(Key, out string? set) ? set : queue.Overrides.GetValueOrDefault(Key);
         if (change is { Mode: QueueChangeMode.Create, AddTopics: [var first, ..] })
         {
-            topic ??= QueueConfigKeys.AtCreation(first)[Key];
+            topic ??= NewQueueSettings.For(first)[Key];
         }
 
         return topic?.Trim() ?? "";

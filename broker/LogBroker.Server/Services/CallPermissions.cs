@@ -92,6 +92,8 @@ internal static class CallPermissions
         SettleRequest r => CheckQueue(caller, Read, r.Queue, r.Partitions.Select(p => p.Topic)),
         ResetQueueRequest r => CheckQueue(caller, Read, r.Queue, r.Targets.Select(t => t.Topic)),
         RedriveRequest r => CheckQueue(caller, Read, r.Queue, [r.Topic]),
+        CancelRequest r => CheckQueue(caller, Read, r.Queue, [r.Topic]),
+        ImportQueueRequest r => CheckQueue(caller, Read, r.Queue, [r.Topic]) ?? caller.CheckTopic(Alter, r.Topic),
         CreateQueueRequest r => CheckQueue(caller, Read, r.Queue, r.Topics)
             ?? (r.Settings.Count > 0 ? caller.CheckGroup(AlterConfigs, r.Queue) : null),
         UpdateQueueRequest r => (r.AddTopics.Count > 0 ? CheckQueue(caller, Read, r.Queue, r.AddTopics) : null)

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Grpc.Core;
 using LogBroker.Cluster;
 using LogBroker.Coordinators;
@@ -5,12 +6,15 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
 using LogBroker.Server.Errors;
+using QueueStatePart = LogBroker.Protocol.Peer.V1.QueueStatePart;
 
 namespace LogBroker.Server.Services;
 
 /// <summary>The gRPC service logbroker.v1.Mirrors. Only translates between messages and broker calls.</summary>
 internal sealed class MirrorsService(IBroker broker, StreamLimits limits)
 {
+    /// <summary>It must fit into a message between nodes.</summary>
+    private const int PartBytesMax = 8 * 1024 * 1024;
     private const int ProblemCharsMax = 1_000;
     private const long TimeMsMax = long.MaxValue / TimeSpan.TicksPerMillisecond;
 
@@ -19,6 +23,7 @@ internal sealed class MirrorsService(IBroker broker, StreamLimits limits)
         var table = new ServiceTable(services);
         new ProducerService(broker, limits).AddStream(table, MirrorMethods.Import, isImport: true);
         table.Unary(MirrorMethods.ImportOffsets, ImportOffsets);
+        table.Unary(MirrorMethods.ImportQueue, ImportQueue);
         table.Unary(MirrorMethods.ReportLag, ReportLag);
     }
 
@@ -29,6 +34,14 @@ internal sealed class MirrorsService(IBroker broker, StreamLimits limits)
         return result.IsOk
             ? new ImportOffsetsResponse { Result = (ImportOffsetsResponse.Types.Result)result.Value }
             : context.Refuse<ImportOffsetsResponse>(result.Error);
+    }
+
+    private async Task<ImportQueueResponse> ImportQueue(ImportQueueRequest request, ServerCallContext context)
+    {
+        Result<QueueStatePart> part = Parse(request.Part);
+        BrokerError? error = part.Error
+            ?? await broker.Queues.Import(request.Queue, new(request.Topic, request.Partition), part.Value, context.CancellationToken);
+        return error is null ? new ImportQueueResponse() : context.Refuse<ImportQueueResponse>(error);
     }
 
     private Task<ReportLagResponse> ReportLag(ReportLagRequest request, ServerCallContext context)
@@ -52,6 +65,23 @@ internal sealed class MirrorsService(IBroker broker, StreamLimits limits)
         }
 
         return Task.FromResult(new ReportLagResponse());
+    }
+
+    private static Result<QueueStatePart> Parse(ByteString part)
+    {
+        if (ErrorMap.OutOfRange("the size of part", part.Length, 1, PartBytesMax) is { } error)
+        {
+            return error;
+        }
+
+        try
+        {
+            return QueueStatePart.Parser.WithDiscardUnknownFields(true).ParseFrom(part);
+        }
+        catch (InvalidProtocolBufferException e)
+        {
+            return ErrorMap.Invalid("part", $"({part.Length} bytes)", $"must be a part that ExportQueue has returned: {e.Message}");
+        }
     }
 
     private static BrokerError? Check(MirrorLag lag) =>

@@ -80,5 +80,8 @@ internal static class QueueMessages
         Filtered = counts.Filtered,
         InvalidSchedules = counts.InvalidSchedules,
         OldestReadyAgeMs = counts.OldestReadyAgeMs,
+        Cancelled = counts.Cancelled,
+        Unexamined = counts.Unexamined,
+        OldestUnfinishedAgeMs = counts.OldestUnfinishedAgeMs,
     };
 }

@@ -33,6 +33,7 @@ internal sealed class QueuesService(IBroker broker, TimeProvider time)
         table.Unary(Wire.QueueMethods.DescribeQueue, DescribeQueue);
         table.Unary(Wire.QueueMethods.ResetQueue, ResetQueue);
         table.Unary(Wire.QueueMethods.Redrive, Redrive);
+        table.Unary(Wire.QueueMethods.Cancel, Cancel);
         table.Unary(Wire.QueueMethods.ListEntries, ListEntries);
     }
 
@@ -47,6 +48,9 @@ internal sealed class QueuesService(IBroker broker, TimeProvider time)
 
     private static BrokerError Unknown(string name) =>
         new(ErrorCode.UnknownQueue, $"queue {ShownValue.Of(name)} does not exist; list the queues with: logbroker queue list");
+
+    private static BrokerError? CheckOffsets(IReadOnlyList<long> offsets) => ErrorMap.TooMany("offsets", offsets.Count, EntriesMax)
+        ?? ErrorMap.OutOfRange("offsets", offsets.DefaultIfEmpty().Min(), 0, long.MaxValue);
 
     private Wire.QueueMetadata Respond(Result<QueueInfo> queue, ServerCallContext context) => queue.IsOk
         ? QueueMessages.ToMessage(queue.Value, broker.Topics, context.Caller)
@@ -167,12 +171,20 @@ internal sealed class QueuesService(IBroker broker, TimeProvider time)
 
     private async Task<Wire.RedriveResponse> Redrive(Wire.RedriveRequest request, ServerCallContext context)
     {
-        Result<RedriveOutcome[]> outcomes = ErrorMap.TooMany("offsets", request.Offsets.Count, EntriesMax)
-            ?? ErrorMap.OutOfRange("offsets", request.Offsets.DefaultIfEmpty().Min(), 0, long.MaxValue)
+        Result<RedriveOutcome[]> outcomes = CheckOffsets(request.Offsets)
             ?? await context.ChangesOf(broker).Redrive(request.Queue, new(request.Topic, request.Partition), request.Offsets);
         return outcomes.IsOk
             ? new Wire.RedriveResponse { Outcomes = { outcomes.Value.Select(o => (Wire.RedriveResponse.Types.Outcome)(o + 1)) } }
             : context.Refuse<Wire.RedriveResponse>(outcomes.Error);
+    }
+
+    private async Task<Wire.CancelResponse> Cancel(Wire.CancelRequest request, ServerCallContext context)
+    {
+        Result<CancelOutcome[]> outcomes = CheckOffsets(request.Offsets)
+            ?? await context.ChangesOf(broker).Cancel(request.Queue, new(request.Topic, request.Partition), request.Offsets);
+        return outcomes.IsOk
+            ? new Wire.CancelResponse { Outcomes = { outcomes.Value.Select(o => (Wire.CancelResponse.Types.Outcome)(o + 1)) } }
+            : context.Refuse<Wire.CancelResponse>(outcomes.Error);
     }
 
     private async Task<Wire.ListEntriesResponse> ListEntries(Wire.ListEntriesRequest request, ServerCallContext context)
@@ -181,7 +193,7 @@ internal sealed class QueuesService(IBroker broker, TimeProvider time)
             ?? ErrorMap.OutOfRange("from_offset", request.FromOffset, 0, long.MaxValue)
             ?? await broker.Queues.ListEntries(
                 request.Queue, new(request.Topic, request.Partition), request.FromOffset,
-                request.MaxEntries == 0 ? 100 : request.MaxEntries, context.CancellationToken);
+                request.MaxEntries == 0 ? 100 : request.MaxEntries, request.WithCancelled, context.CancellationToken);
         return entries.IsOk
             ? new Wire.ListEntriesResponse { Entries = { entries.Value.Select(QueueMessages.ToMessage) } }
             : context.Refuse<Wire.ListEntriesResponse>(entries.Error);

@@ -260,6 +260,7 @@ internal sealed class WorkStream
             LockMs = delivery.LockMs,
             LockedAtMs = _lastRequest.ClockMs + (long)_time.GetElapsedTime(_lastRequest.ReadAt, acquiredAt).TotalMilliseconds,
             Ranges = { delivery.Ranges.Select(static r => new WireRange { First = r.First, Last = r.Last, Attempt = r.Attempt }) },
+            ExpiresInMs = { delivery.ExpiresInMs },
         };
         return new WorkOut(new WorkResponse { Delivery = head }, delivery.Batches);
     }

@@ -260,6 +260,6 @@ public sealed class QueueDeliveryTests
         Assert.Equal((QueueBlocker.Key, 1), (script.Status.Blocker, script.Describe().Workers.Single().Held));
         Assert.Equal(
             [(0, QueueEntryState.Held, "a"), (1L, QueueEntryState.BlockedByKey, "")],
-            script.Call(b => b.Queues.ListEntries(Queue, Jobs, 0, 2, default)).Value.Select(e => (e.Offset, e.State, e.Worker)));
+            script.Call(b => b.Queues.ListEntries(Queue, Jobs, 0, 2, false, default)).Value.Select(e => (e.Offset, e.State, e.Worker)));
     }
 }

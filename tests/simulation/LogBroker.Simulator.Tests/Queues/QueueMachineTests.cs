@@ -133,7 +133,8 @@ public sealed class QueueMachineTests
             while (_machine.Cursor.RescanFrom is { } from)
             {
                 long next = Math.Min(from + random.Between(1, 9), _machine.State.Head.Cursor);
-                _machine.Cursor.Rescan([.. _log.Select(r => r.Scanned).Where(r => r.Offset >= from && r.Offset < next)], from, next);
+                ScannedRecord[] records = [.. _log.Select(r => r.Scanned).Where(r => r.Offset >= from && r.Offset < next)];
+                _machine.Cursor.Rescan(records, from, next, _nowMs);
             }
 
             Assert.Equal(_log.Find(record => !record.IsFinished)?.Scanned.Offset ?? _machine.State.Head.Cursor, _machine.State.Start);

@@ -50,7 +50,8 @@ internal sealed class CommittedQueuePartition(QueueMix mix, SimPartition log, Fu
 
     public void ApplyPage(long number, ByteString page)
     {
-        Dictionary<int, (QueueEntry Entry, Holder Holder)> written = PageCodec.Read(page).ToDictionary(pair => (int)pair.Entry.Slot);
+        Dictionary<int, (QueueEntry Entry, Holder Holder)> written =
+            PageCodec.Read(page).ToDictionary(read => (int)read.Entry.Slot, read => (read.Entry, read.Holder));
         for (int slot = 0; slot < 1 << mix.Settings.PageBits; slot++)
         {
             long offset = (number << mix.Settings.PageBits) + slot;

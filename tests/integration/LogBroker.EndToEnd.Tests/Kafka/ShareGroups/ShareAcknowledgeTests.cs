@@ -82,7 +82,7 @@ public sealed class ShareAcknowledgeTests : ShareGroupTestBase
         await Wait.UntilAsync(async () =>
         {
             Assert.Equal(0, await First.RenewAsync(1, 1));
-            QueueEntryInfo[] held = (await Node.Broker.Queues.ListEntries(Group, new TopicPartition(Topic, 0), 0, 2, default)).Value;
+            QueueEntryInfo[] held = (await Node.Broker.Queues.ListEntries(Group, new TopicPartition(Topic, 0), 0, 2, false, default)).Value;
             return held[1].DueMs > held[0].DueMs + 20;
         });
 
