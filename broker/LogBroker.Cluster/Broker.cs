@@ -38,6 +38,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     private readonly NodeMessages _messages;
     private readonly NodeGauges _gauges;
     private readonly NodeTicks _ticks;
+    private readonly QueueGauges _queueGauges;
     private IDisposable? _ticker;
 
     internal Broker(
@@ -117,6 +118,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
         // Work queues.
         Queues = new BrokerQueues(queues, threads, watches, controller, Features, _topics, TopicOf(queues.StateTopic));
+        _queueGauges = queues.Gauges;
+        var deadLetterTopics = new DeadLetterTopics(queues.Node, threads, controller);
         _messages.On<QueueMessage>((from, message) => queues.Node.Calls.Receive(from, message.Frame));
 
         // Mirrors, and the barrier with which they and others wait for the newest metadata.
@@ -200,6 +203,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         }
 
         _ticks.Add(replicas.Tick, TickPlugins, replicas.Maintain, scrubs.Tick, defaults.Tick, () => clockFile.Tick(self, threads));
+        _ticks.Add(deadLetterTopics.Tick);
 
         CoordinatorTopic TopicOf(CoordinatorTopicPlan plan) => new(self, plan, peers, cluster, controller, _topics, watches);
     }
@@ -232,6 +236,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public ITransactions Transactions { get; }
 
     public IQueues Queues { get; }
+
+    public IEnumerable<RetentionWait> RetentionWaits => _queueGauges.RetentionWaits;
 
     public IScrubber Scrubber => _scrubber;
 

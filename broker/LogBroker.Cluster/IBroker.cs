@@ -106,6 +106,9 @@ public interface IBroker
     /// <summary>Work queues.</summary>
     IQueues Queues { get; }
 
+    /// <summary>Where retention waits for queues, in the partitions that this node leads. At most a second old.</summary>
+    IEnumerable<RetentionWait> RetentionWaits { get; }
+
     /// <summary>The search for damage in this node's segments.</summary>
     IScrubber Scrubber { get; }
 

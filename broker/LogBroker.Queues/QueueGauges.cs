@@ -13,8 +13,13 @@ internal sealed class QueueGauges(QueueNode node, QueueWorkers workers)
         ("dead_lettering", c => c.DeadLettering),
     ];
 
-    private IEnumerable<IGrouping<string, QueuePartitionStatus>> Queues => node.Cluster.Hosted.Replicas
-        .SelectMany(replica => ReplicaQueues.Of(replica)?.Partitions ?? [])
+    public IEnumerable<RetentionWait> RetentionWaits =>
+        Partitions.Select(partition => partition.Monitor.RetentionWait).OfType<RetentionWait>();
+
+    private IEnumerable<QueuePartition> Partitions =>
+        node.Cluster.Hosted.Replicas.SelectMany(replica => ReplicaQueues.Of(replica)?.Partitions ?? []);
+
+    private IEnumerable<IGrouping<string, QueuePartitionStatus>> Queues => Partitions
         .Where(partition => partition.Monitor.Published is not null)
         .GroupBy(partition => partition.Key.Queue, partition => partition.Monitor.Published!);
 
@@ -27,6 +32,14 @@ internal sealed class QueueGauges(QueueNode node, QueueWorkers workers)
             "logbroker_queue_oldest_ready_seconds",
             () => Queues.Select(queue => Of(queue.Key, queue.Max(p => p.Counts?.OldestReadyAgeMs ?? 0) / 1000)), "s",
             "How long the next ready record has been due, by queue.");
+        meter.CreateObservableGauge(
+            "logbroker_queue_oldest_unfinished_seconds",
+            () => Queues.Select(queue => Of(queue.Key, queue.Max(p => p.Counts?.OldestUnfinishedAgeMs ?? 0) / 1000)), "s",
+            "The age of the oldest unfinished record, by queue.");
+        meter.CreateObservableGauge(
+            "logbroker_queue_retention_waiting_partitions",
+            () => Partitions.GroupBy(p => p.Key.Queue, p => p.Monitor.RetentionWait).SelectMany(Waiting), null,
+            "Partitions that keep an unfinished record beyond their time limit, by queue and reason: overdue or scheduled.");
         meter.CreateObservableGauge(
             "logbroker_queue_workers", () => Queues.Select(queue => Of(queue.Key, workers.Of(queue.Key).Length)), null,
             "Workers that are connected to this node, by queue.");
@@ -46,6 +59,12 @@ internal sealed class QueueGauges(QueueNode node, QueueWorkers workers)
 
     private static IEnumerable<Measurement<long>> Records(IGrouping<string, QueuePartitionStatus> queue) =>
         States.Select(state => Of(queue.Key, queue.Select(p => p.Counts).OfType<QueueCounts>().Sum(state.Count), "state", state.Label));
+
+    private static IEnumerable<Measurement<long>> Waiting(IGrouping<string, RetentionWait?> queue) =>
+    [
+        Of(queue.Key, queue.Count(wait => wait is { IsScheduled: false }), "reason", "overdue"),
+        Of(queue.Key, queue.Count(wait => wait is { IsScheduled: true }), "reason", "scheduled"),
+    ];
 
     private IEnumerable<Measurement<long>> Blocked(IGrouping<string, QueuePartitionStatus> queue)
     {

@@ -14,12 +14,15 @@ internal sealed class QueuePlugin : IReplicaPlugin, IDisposable
         Workers = new QueueWorkers(self, cluster);
         Coordinators = new CoordinatorHost<QueueCoordinator>(
             self, threads, cluster, QueueCoordinator.Kind, WaitingBytesMax, runtime => new QueueCoordinator(runtime, cluster, settings));
-        new QueueGauges(Node, Workers).Observe(metrics.Meter);
+        Gauges = new QueueGauges(Node, Workers);
+        Gauges.Observe(metrics.Meter);
     }
 
     public QueueNode Node { get; }
 
     public QueueWorkers Workers { get; }
+
+    public QueueGauges Gauges { get; }
 
     public CoordinatorHost<QueueCoordinator> Coordinators { get; }
 

@@ -19,7 +19,7 @@ internal enum Severity
 /// <summary>A health finding: its severity, its message, and a command that shows details.</summary>
 internal sealed record ClusterFinding(Severity Severity, string Sentence, string Command)
 {
-    /// <summary>True for a finding that is expected until a rolling restart has reached the last node.</summary>
+    /// <summary>True for a finding that a rolling restart causes, or that does not make its next step unsafe.</summary>
     internal bool AllowsRollingRestart { get; init; }
 }
 
@@ -55,7 +55,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         [
             .. ForeignNodes(view).Concat(OfflinePartitions.Findings(view)).Concat(view.IsFormed ? FormedFindings(view) : NotFormed(view))
                 .Concat(Disks(view)).Concat(Drains(view)).Concat(Removals(view)).Concat(EvenReplicas(view)).Concat(DifferingSettings(view))
-                .OrderByDescending(f => f.Severity),
+                .Concat(RetentionWaits(view)).OrderByDescending(f => f.Severity),
         ];
         return new ClusterHealth(findings, SummaryOf(view, findings));
     }
@@ -239,6 +239,26 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         foreach (string sentence in source?.Status!.DifferingSettings ?? [])
         {
             yield return new ClusterFinding(Severity.Warning, sentence, "logbroker config list") { AllowsRollingRestart = true };
+        }
+    }
+
+    /// <summary>Names the oldest job of the queues that can fill a disk: one finding if overdue, and one if scheduled.</summary>
+    private static IEnumerable<ClusterFinding> RetentionWaits(SurveyView view)
+    {
+        IEnumerable<QueueRetentionWait> oldest = view.Nodes.SelectMany(n => n.Status?.RetentionWaits ?? [])
+            .OrderBy(wait => wait.IsScheduled).ThenByDescending(wait => wait.Age).DistinctBy(wait => wait.Queue);
+        foreach (IGrouping<bool, QueueRetentionWait> waits in oldest.GroupBy(wait => wait.IsScheduled))
+        {
+            QueueRetentionWait first = waits.First();
+            string[] others = [.. waits.Skip(1).Select(wait => ShownValue.Of(wait.Queue))];
+            string sentence = $"retention waits for queue {ShownValue.Of(first.Queue)}, whose oldest job, offset {first.Offset} of "
+                + $"{first.Partition}, is {HumanSize.Duration(first.Age)} old"
+                + (first.IsScheduled ? " and not due yet" : ": the disk fills until you run its jobs, or reset or delete it")
+                + (others.Length == 0 ? "" : $"; it also waits for {Names(others)}");
+            yield return new ClusterFinding(first.IsScheduled ? Severity.Note : Severity.Warning, sentence, "logbroker queue list")
+            {
+                AllowsRollingRestart = true,
+            };
         }
     }
 

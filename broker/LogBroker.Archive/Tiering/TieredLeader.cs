@@ -119,7 +119,8 @@ internal sealed class TieredLeader : LeaderWork
     }
 
     /// <summary>See <see cref="IArchivedLog.RetentionStart"/>.</summary>
-    public Offset RetentionStart() => _listing is { Fits: true } && Chain is { } chain ? RetentionStartOf(chain) : Offset.Zero;
+    public Offset RetentionStart(long retentionMs) =>
+        _listing is { Fits: true } && Chain is { } chain ? RetentionStartOf(chain, Config with { RetentionMs = retentionMs }) : Offset.Zero;
 
     /// <summary>See <see cref="IArchivedLog.LocalStartFor"/>.</summary>
     public Offset LocalStartFor(Offset start)
@@ -347,13 +348,13 @@ internal sealed class TieredLeader : LeaderWork
         while (PageToOpen(_listing!.Chain) is { } page && !IsClosed)
         {
             ObjectChain opened = _listing.Chain.Opened(page, await Node.Store.List(page));
-            _listing = _listing with { Chain = opened.Folded(Node.Settings.Paging, RetentionStartOf(opened)) };
+            _listing = _listing with { Chain = opened.Folded(Node.Settings.Paging, RetentionStartOf(opened, Config)) };
             Replica.Maintain();
         }
     }
 
-    private Offset RetentionStartOf(ObjectChain chain) =>
-        TieredRetention.StartOf(chain, Config, _uploader.From >= chain.End ? _uploader.Bytes : 0, Node.Self.DeletionClockMs);
+    private Offset RetentionStartOf(ObjectChain chain, TopicConfig config) =>
+        TieredRetention.StartOf(chain, config, _uploader.From >= chain.End ? _uploader.Bytes : 0, Node.Self.DeletionClockMs);
 
     /// <summary>Returns this cluster's objects that the log contradicts, in order of their ends.</summary>
     private async Task<ArchiveObject[]> FindForeignObjects(ObjectChain chain)

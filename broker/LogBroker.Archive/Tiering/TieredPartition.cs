@@ -177,9 +177,9 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
             ? DeleteFromBoth(before, validateOnly)
             : replica.LogStart.DeleteRecords(before, validateOnly);
 
-    public Offset RetentionStart(Offset ofLocalLog) => _leader is not { } leader
+    public Offset RetentionStart(Offset ofLocalLog, long retentionMs) => _leader is not { } leader
         ? (IsMetadataCurrent && !replica.Topic.Config.IsArchived ? ofLocalLog : Offset.Zero)
-        : Offset.Max(leader.RetentionStart(), ofLocalLog > replica.Log.Bounds.LogStart ? ofLocalLog : Offset.Zero);
+        : Offset.Max(leader.RetentionStart(retentionMs), ofLocalLog > replica.Log.Bounds.LogStart ? ofLocalLog : Offset.Zero);
 
     public Offset LocalStartFor(Offset start) =>
         _leader?.LocalStartFor(start) ?? (IsMetadataCurrent && !replica.Topic.Config.IsArchived ? start : Offset.Zero);

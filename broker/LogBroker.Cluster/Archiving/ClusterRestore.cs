@@ -154,11 +154,17 @@ internal sealed class ClusterRestore(
             && (await planner.Plan(topic)).Partitions.Zip(restored.Partitions).Any(pair => pair.First.End > pair.Second.End);
     }
 
-    /// <summary>Gives a topic the settings that it had, whatever this cluster's defaults are.</summary>
-    private TopicInfo Configured(SourceCluster source, TopicInfo topic)
+    /// <summary>Gives a topic the settings that it had, whatever this cluster's defaults are. A default time limit still waits.</summary>
+    private TopicInfo Configured(SourceCluster source, TopicInfo topic, QueueRestore queueRestore)
     {
         Dictionary<string, string> overrides = TopicConfigKeys.Differences(source.TopicDefaults, node.Self.Defaults.Topic);
-        foreach ((string key, string value) in topic.Overrides)
+        IReadOnlyDictionary<string, string> own = queueRestore.OverridesOf(topic);
+        if (overrides.ContainsKey(TopicConfigKeys.RetentionMs) && !own.ContainsKey(TopicConfigKeys.RetentionMs))
+        {
+            overrides[TopicConfigKeys.InheritedRetention] = "true";
+        }
+
+        foreach ((string key, string value) in own)
         {
             overrides[key] = value;
         }
@@ -195,7 +201,7 @@ internal sealed class ClusterRestore(
             error = await commits.Begin(await node.Store.Connect()) ?? await queueRestore.Add(_restored.Values);
             foreach ((TopicInfo topic, TopicRestored restored) in _restored.Values)
             {
-                error ??= await commits.AddTopic(Configured(source, topic), restored);
+                error ??= await commits.AddTopic(Configured(source, topic, queueRestore), restored);
             }
 
             error ??= await queueRestore.RemoveMissingTopics() ?? await commits.AddSchemas() ?? await commits.AddAccess();

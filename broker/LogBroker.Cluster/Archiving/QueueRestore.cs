@@ -16,6 +16,13 @@ internal sealed class QueueRestore(
     ArchiveNode node, Controller controller, QueueSupport support, SourceCluster source, CancellationToken cancellation)
 {
     private readonly Dictionary<QueueStateKey, (long Start, long WrittenMs)> _stored = [];
+    private readonly Dictionary<TopicId, MetadataRecord.ConfigChanged> _deadLetterTopics = source.State.Queues.All
+        .SelectMany(queue => DeadLetterTopics.ChangesFor(queue, source.State.Catalog))
+        .DistinctBy(change => change.Id).ToDictionary(change => change.Id);
+
+    /// <summary>A topic's own settings. A dead-letter topic of 0.6.0 loses its default time limit before retention can apply it.</summary>
+    public IReadOnlyDictionary<string, string> OverridesOf(TopicInfo topic) =>
+        _deadLetterTopics.GetValueOrDefault(topic.Id)?.Overrides ?? topic.Overrides;
 
     /// <summary>Stores the definitions. Call it before creating the topics, so that no retention runs without the queues.</summary>
     public async Task<BrokerError?> Add(IEnumerable<(TopicInfo Topic, TopicRestored Restored)> topics)

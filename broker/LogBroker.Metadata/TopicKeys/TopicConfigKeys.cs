@@ -51,8 +51,20 @@ public static class TopicConfigKeys
     /// <summary>The key that chooses the codec of stored batches.</summary>
     public const string CompressionType = "compression.type";
 
+    /// <summary>The key of retention's time limit.</summary>
+    public const string RetentionMs = "retention.ms";
+
     /// <summary>The key that makes retention wait for queues.</summary>
     public const string RetentionQueues = "retention.queues";
+
+    /// <summary>The default of <see cref="RetentionQueues"/>. It is never stored, because version 0.6.0 rejects it.</summary>
+    public const string RetentionQueuesAuto = "auto";
+
+    /// <summary>The key that marks <see cref="RetentionMs"/> as another cluster's default. Version 0.6.0 keeps and ignores it.</summary>
+    public const string InheritedRetention = "retention.ms.inherited";
+
+    /// <summary>The key that marks a queue's dead-letter topic. Version 0.6.0 keeps and ignores it.</summary>
+    public const string DeadLetters = "queue.dead.letters";
 
     /// <summary>The key that makes a topic a mirror.</summary>
     public const string MirrorSource = "mirror.source";
@@ -125,7 +137,7 @@ public static class TopicConfigKeys
             "The oldest segments of a partition beyond this size may be deleted; -1 or less is no bound.",
             long.MinValue, long.MaxValue, isUnboundedAllowed: false,
             c => c.RetentionBytes, (c, v) => c with { RetentionBytes = v }).Clamped(-1, long.MaxValue),
-        Duration("retention.ms",
+        Duration(RetentionMs,
             "A segment may be deleted this long after its last append; -1 keeps it forever.",
             0, long.MaxValue, isUnboundedAllowed: true,
             c => c.RetentionMs, (c, v) => c with { RetentionMs = v }),
@@ -164,9 +176,18 @@ public static class TopicConfigKeys
             + "of redrives and replays name these ids.",
             MirrorOriginsCharsMax, c => c.MirrorOrigins, (c, v) => c with { MirrorOrigins = v }),
         Choice(RetentionQueues,
-            "wait: retention deletes no record that a queue has not finished. ignore: it does, and the queue counts it as expired.",
-            [("ignore", false), ("wait", true)],
-            c => c.RetentionWaitsForQueues, (c, v) => c with { RetentionWaitsForQueues = v }),
+            "wait: retention deletes no record that a queue has not finished. ignore: it does. auto: only a default time limit waits, and "
+            + "only for queues with a dead-letter topic.",
+            [(RetentionQueuesAuto, RetentionForQueues.Auto), ("ignore", RetentionForQueues.Ignore), ("wait", RetentionForQueues.Wait)],
+            c => c.RetentionForQueues, (c, v) => c with { RetentionForQueues = v }),
+        Flag(InheritedRetention,
+            "true: retention.ms was the default of the cluster that the topic was mirrored or restored from, and waits for queues as a "
+            + "default does. Setting or unsetting retention.ms ends that.",
+            c => c.IsRetentionMsInherited, (c, v) => c with { IsRetentionMsInherited = v }),
+        Flag(DeadLetters,
+            "true: the topic is or was the dead-letter topic of a queue. The controller sets it once, together with retention.ms=-1 unless "
+            + "the topic has a time limit of its own.",
+            c => c.HasDeadLetters, (c, v) => c with { HasDeadLetters = v }),
         Flag("search.index",
             "true: each replica keeps an index of words, with which a search skips records. false: a search scans all of them.",
             c => c.HasSearchIndex, (c, v) => c with { HasSearchIndex = v }),
@@ -193,7 +214,7 @@ public static class TopicConfigKeys
     public static IEnumerable<TopicConfigKey> Optional => ListedOnlyWhenSet.Where(k => !IsState(k.Key));
 
     /// <summary>True for the keys that the broker or <c>logbroker mirror</c> sets.</summary>
-    public static bool IsState(string key) => key is MirrorSource or MirrorOrigins or MisplacedKeys;
+    public static bool IsState(string key) => key is MirrorSource or MirrorOrigins or MisplacedKeys or InheritedRetention or DeadLetters;
 
     /// <summary>
     /// The effective configuration of <paramref name="overrides"/> on top of <paramref name="defaults"/>. All problems are reported

@@ -106,6 +106,11 @@ internal static class TopicChecks
             overrides.Remove(key);
         }
 
+        if (command.Set.ContainsKey(TopicConfigKeys.RetentionMs) || command.Unset.Contains(TopicConfigKeys.RetentionMs))
+        {
+            overrides.Remove(TopicConfigKeys.InheritedRetention);
+        }
+
         foreach ((string key, string value) in command.Set)
         {
             overrides[key] = value;
@@ -241,7 +246,8 @@ internal static class TopicChecks
 
     /// <summary>Normalizes overrides, so that equivalent requests compare equal.</summary>
     private static Dictionary<string, string> Normalize(IReadOnlyDictionary<string, string> overrides, TopicConfig config) =>
-        overrides.ToDictionary(o => o.Key, o => TopicConfigKeys.Find(o.Key)!.Show(config), StringComparer.Ordinal);
+        overrides.Where(o => o.Key != TopicConfigKeys.RetentionQueues || config.RetentionForQueues != RetentionForQueues.Auto)
+            .ToDictionary(o => o.Key, o => TopicConfigKeys.Find(o.Key)!.Show(config), StringComparer.Ordinal);
 
     private static string Fold(string name) => name.Replace('.', '_');
 

@@ -52,9 +52,11 @@ internal sealed class QueueCommands(
         }
 
         return failure is { Code: not ErrorCode.TopicAlreadyExists } ? failure : await controller.Run<long>(never, async () =>
-            (Check(record, put.ExpectedVersion) ?? await controller.CommitAndHost(record)) is { } error
-                ? error
-                : node.Cluster.AppliedOffset.Value);
+        {
+            MetadataRecord[] records = [record, .. DeadLetterTopics.ChangesFor(record.Queue, node.Cluster.Metadata.State.Catalog)];
+            BrokerError? error = Check(record, put.ExpectedVersion) ?? await controller.CommitAndHost(records);
+            return error is null ? node.Cluster.AppliedOffset.Value : error;
+        });
     }
 
     private static QueueInfo Absent(string queue) => new(queue, Exists: false, new Dictionary<string, string>(), []);
@@ -65,11 +67,7 @@ internal sealed class QueueCommands(
         const int HeaderBytes = 64 * 1024;
         int bytesMax = queue.Topics.Max(topic => node.Cluster.Hosted.Catalog.Find(topic.Id)?.Config.BatchBytesMax)
             ?? node.Self.Defaults.Topic.BatchBytesMax;
-        var config = new Dictionary<string, string>
-        {
-            ["cleanup.policy"] = "delete",
-            ["max.message.bytes"] = $"{Math.Min(bytesMax + HeaderBytes, Limits.BatchBytesMax)}",
-        };
+        Dictionary<string, string> config = DeadLetterTopics.SettingsOfNew(Math.Min(bytesMax + HeaderBytes, Limits.BatchBytesMax));
         return new CreateTopicCommand(name, Partitions: 1, ReplicationFactor: 0, config, RequestId: "", ValidateOnly: false);
     }
 

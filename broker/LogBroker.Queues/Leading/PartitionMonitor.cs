@@ -24,6 +24,9 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
     /// <summary>The status as of the last second, for gauges. Any thread.</summary>
     public QueuePartitionStatus? Published { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
+    /// <summary>As of the last second; null unless retention keeps records for the queue beyond the time limit. Any thread.</summary>
+    public RetentionWait? RetentionWait { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
     private PartitionReplica Replica => partition.Replica;
 
     /// <summary>Adds the blocker that a partition cannot see by itself.</summary>
@@ -70,6 +73,7 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
         _publishedInterval = nowMs / PublishIntervalMs;
         if (partition.Machine is { } machine)
         {
+            RetentionWait = FindRetentionWait(machine, Published.Counts!);
             node.Counters.Failures.Add(machine.Failures - _counted.Failures, _tag);
             node.Counters.Deliveries.Add(partition.Fetches.Delivered - _counted.Delivered, _tag);
             _counted.Failures = machine.Failures;
@@ -123,6 +127,20 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
             OldestReadyAgeMs = OldestReadyAgeMs(state, firstUnscanned, end),
             OldestUnfinishedAgeMs = AgeOf(_oldestUnfinished.AppendedMsOf(start < cursor ? start : firstUnscanned, end)),
         };
+    }
+
+    private RetentionWait? FindRetentionWait(QueueMachine machine, QueueCounts counts)
+    {
+        if (Replica.Topic.Config is not { HasDeletePolicy: true, RetentionMs: >= 0 and long limitMs }
+            || counts.Start >= counts.End || counts.OldestUnfinishedAgeMs <= limitMs
+            || !QueueRetention.WaitsFor(Replica.Topic, machine.Config))
+        {
+            return null;
+        }
+
+        bool isScheduled = machine.State.Entries.Contains(counts.Start) && machine.State.Entries[counts.Start].State == Scheduled
+            && counts.OldestReadyAgeMs <= limitMs;
+        return new RetentionWait(partition.Key.Queue, Replica.Name, counts.Start, counts.OldestUnfinishedAgeMs, isScheduled);
     }
 
     private (QueueBlocker, string) BlockerOf(QueueMachine machine, QueueCounts counts)

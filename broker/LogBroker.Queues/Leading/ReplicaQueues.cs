@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Storage;
 
 namespace LogBroker.Queues;
 
@@ -85,18 +86,26 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         }
     }
 
-    public Offset LimitRetention(Offset wanted)
+    /// <summary>Q20 in docs/internals/queues.md.</summary>
+    public Offset LimitRetention(Offset wanted, Offset bySize)
     {
-        if (!replica.Topic.Config.RetentionWaitsForQueues)
+        TopicInfo topic = replica.Topic;
+        if (!QueueRetention.MayWait(topic))
         {
             return wanted;
         }
 
         long limit = node.Cluster.MayMissTopics is null && IsRestored() ? wanted.Value : 0; // first: the metadata may catch up meanwhile
         Reconcile();
-        limit = _partitions.Select(partition => partition.Machine?.State.Start ?? 0).Append(limit).Min();
-        bool deletesAny = limit > replica.Context.Start.Value;
-        return new Offset(deletesAny ? _partitions.Select(partition => partition.AllowDeletion(limit)).Append(limit).Min() : limit);
+        QueuePartition[] awaited =
+            Array.FindAll(_partitions, partition => QueueRetention.WaitsFor(topic, QueueConfig.Of(_catalog.Find(partition.Key.Queue))));
+        limit = awaited.Select(partition => partition.Machine?.State.Start ?? 0).Append(limit).Min();
+        if (limit > replica.Context.Start.Value)
+        {
+            limit = awaited.Select(partition => partition.AllowDeletion(limit)).Append(limit).Min();
+        }
+
+        return topic.Config.RetentionForQueues == RetentionForQueues.Wait ? new Offset(limit) : Offset.Max(new Offset(limit), bySize);
     }
 
     public void OnClosed() => Reconcile();

@@ -49,7 +49,9 @@ internal interface IArchivedLog
     Task<Result<Offset>> DeleteRecords(Offset before, bool validateOnly);
 
     /// <summary>Returns the start that retention calls for, given the one for the local log alone. Partition loop only.</summary>
-    Offset RetentionStart(Offset ofLocalLog);
+    /// <param name="ofLocalLog">The start for the local log alone.</param>
+    /// <param name="retentionMs">The time limit to apply in place of the topic's; -1 for none.</param>
+    Offset RetentionStart(Offset ofLocalLog, long retentionMs);
 
     /// <summary>Requests this start, and returns how far the local start may advance now (A5). Partition loop only.</summary>
     Offset LocalStartFor(Offset start);

@@ -44,7 +44,9 @@ internal interface IReplicaHook
     void OnConfigured() { }
 
     /// <summary>Called on the leader before retention advances the log start. Returns how far it may go.</summary>
-    Offset LimitRetention(Offset wanted) => wanted;
+    /// <param name="wanted">The start that the limits on time and size call for.</param>
+    /// <param name="bySize">The start that the limit on size alone calls for, at most <paramref name="wanted"/>.</param>
+    Offset LimitRetention(Offset wanted, Offset bySize) => wanted;
 
     /// <summary>Called on a leader that stays, until it returns true, before a change that only removes replicas begins (R38).</summary>
     bool MayRemoveReplicas(long reassignmentId) => true;

@@ -20,7 +20,8 @@ internal sealed class ReplicaHooks
 
     public bool NeedsProducer(ProducerId producer) => producer.IsTransactional && Gate?.IsInTransaction(producer) == true;
 
-    public Offset LimitRetention(Offset wanted) => _hooks.Aggregate(wanted, static (start, hook) => hook.LimitRetention(start));
+    public Offset LimitRetention(Offset wanted, Offset bySize) =>
+        _hooks.Aggregate(wanted, (start, hook) => hook.LimitRetention(start, Offset.Min(start, bySize)));
 
     public bool MayRemoveReplicas(long reassignmentId) => Array.TrueForAll(_hooks, hook => hook.MayRemoveReplicas(reassignmentId));
 

@@ -95,8 +95,19 @@ internal sealed class ReplicaRetention(ReplicaContext replica, ReplicaProducers 
     private Offset ChooseStart()
     {
         Offset start = replica.Log.RetentionStart(replica.Self.DeletionClockMs);
-        start = Offset.Min(replica.Archive?.RetentionStart(start) ?? start, replica.Stable.StableLimit);
-        start = replica.Hooks.LimitRetention(start);
+        start = Offset.Min(replica.Archive?.RetentionStart(start, replica.Topic.Config.RetentionMs) ?? start, replica.Stable.StableLimit);
+        start = replica.Hooks.LimitRetention(start, StartBySize());
         return Offset.Min(replica.Archive?.LocalStartFor(start) ?? start, replica.Stable.StableLimit);
+    }
+
+    private Offset StartBySize()
+    {
+        if (replica.Topic.Config is not { HasDeletePolicy: true, RetentionBytes: >= 0 and long bytes })
+        {
+            return Offset.Zero;
+        }
+
+        Offset start = replica.Log.RetentionStart(replica.Self.DeletionClockMs, retentionMs: -1, bytes, replica.Log.Bounds.End);
+        return replica.Archive?.RetentionStart(start, retentionMs: -1) ?? start;
     }
 }

@@ -21,6 +21,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
 {
     private const int TopicsPerRequestMax = 1_000;
     private const int PageSizeDefault = 10_000;
+    private const int RetentionWaitsMax = 100;
     private const int PageSizeMax = 20_000;
 
     private readonly ClusterDescriptionCache _recent = new(broker, TimeProvider.System);
@@ -153,8 +154,23 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         response.OpenPorts.Add(facts.InsecurePorts);
         response.DifferingSettings.Add(SharedSettings.Differences([.. cluster.Nodes.Select(node => node.Registered).OfType<NodeRecord>()]));
         response.DifferingSettings.Add(broker.Defaults.Current.Warnings());
+        response.RetentionWaits.Add(RetentionWaitsFor(context.Caller));
         return response;
     }
+
+    private IEnumerable<RetentionWaitInfo> RetentionWaitsFor(Caller caller) => broker.RetentionWaits
+        .Where(wait => caller.MayDescribeGroup(wait.Queue) && caller.MayList(wait.Partition.Topic))
+        .OrderBy(wait => wait.IsScheduled).ThenByDescending(wait => wait.AgeMs)
+        .DistinctBy(wait => wait.Queue).Take(RetentionWaitsMax)
+        .Select(wait => new RetentionWaitInfo
+        {
+            Queue = wait.Queue,
+            Topic = wait.Partition.Topic,
+            Partition = wait.Partition.Partition,
+            Offset = wait.Offset,
+            AgeMs = wait.AgeMs,
+            Scheduled = wait.IsScheduled,
+        });
 
     private Task<ListNodesResponse> ListNodes(ListNodesRequest request, ServerCallContext context)
     {

@@ -40,6 +40,19 @@ public enum TopicCleanup
     CompactAndDelete = Delete | Compact,
 }
 
+/// <summary>Whether retention keeps the records that a queue has not finished.</summary>
+public enum RetentionForQueues
+{
+    /// <summary>A default time limit waits for the queues that have a dead-letter topic. Other limits wait for none.</summary>
+    Auto = 0,
+
+    /// <summary>All limits wait for all queues.</summary>
+    Wait = 1,
+
+    /// <summary>No limit waits.</summary>
+    Ignore = 2,
+}
+
 /// <summary>How the subject of a key or value is named, as in Confluent's serializers.</summary>
 public enum SubjectNameStrategy
 {
@@ -80,8 +93,14 @@ public sealed record TopicConfig
     /// <summary>remote.log.delete.on.disable: true if the archive may be switched off, and is then deleted.</summary>
     public bool DeletesArchiveOnDisable { get; init; }
 
-    /// <summary>True if retention keeps the records that a queue has not finished.</summary>
-    public bool RetentionWaitsForQueues { get; init; }
+    /// <summary>retention.queues.</summary>
+    public RetentionForQueues RetentionForQueues { get; init; }
+
+    /// <summary>retention.ms.inherited: true if the topic's own retention.ms was the default of the cluster that it came from.</summary>
+    public bool IsRetentionMsInherited { get; init; }
+
+    /// <summary>queue.dead.letters: true once the topic has got the time limit of a queue's dead-letter topic, or kept its own.</summary>
+    public bool HasDeadLetters { get; init; }
 
     /// <summary>mirror.source: identifies the topic of another cluster that this one copies; empty for an ordinary topic.</summary>
     public string MirrorSource { get; init; } = "";

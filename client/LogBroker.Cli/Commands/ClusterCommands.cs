@@ -73,7 +73,8 @@ internal static class ClusterCommands
             Details = "Exit codes: 0 healthy; 10 everything works, but would not after the next failure (a node is down, a partition is\n"
                 + "under-replicated, a disk is nearly full, a damaged replica still serves); 11 something does not work (no leader,\n"
                 + "no controller, a quarantined partition, a full disk); 6 no node responds; 7 --wait-healthy timed out.\n"
-                + "A setting that differs between nodes gives 10. --wait-healthy only reports it, so that a rolling restart can change it.",
+                + "A setting that differs between nodes gives 10. --wait-healthy only reports it, so that a rolling restart can change it."
+                + "\nThe same holds for a queue whose overdue job holds up retention.",
             Run = (context, ct) => watch.RunAsync(
                 context,
                 (view, health, at) =>

@@ -1,3 +1,4 @@
+using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc;
 
@@ -154,6 +155,11 @@ public sealed partial class ClusterAdmin
         OpenPorts = [.. status.OpenPorts],
         DifferingSettings = [.. status.DifferingSettings],
         Scrub = status.Scrub is null ? null : Describe(status.Scrub),
+        RetentionWaits =
+        [
+            .. status.RetentionWaits.Select(w => new QueueRetentionWait(
+                w.Queue, new TopicPartition(w.Topic, w.Partition), w.Offset, TimeSpan.FromMilliseconds(w.AgeMs), w.Scheduled)),
+        ],
         Problems =
         [
             .. status.Problems.Select(p => new ClusterProblem(p.Sentence, p.Command)

@@ -125,7 +125,19 @@ public sealed record ClusterStatus
 
     /// <summary>The node's damaged replicas and the age of its scrub cycle.</summary>
     public ScrubState? Scrub { get; init; }
+
+    /// <summary>The queues for which retention keeps records beyond their time limit, in the partitions that the node leads.</summary>
+    public IReadOnlyList<QueueRetentionWait> RetentionWaits { get; init; } = [];
 }
+
+/// <summary>A queue's oldest unfinished job, which retention keeps beyond the topic's time limit with all later records.</summary>
+/// <param name="Queue">The queue.</param>
+/// <param name="Partition">The job's partition.</param>
+/// <param name="Offset">Its offset.</param>
+/// <param name="Age">The time since its append.</param>
+/// <param name="IsScheduled">True if it is not due yet, and no other job has been ready for longer than the time limit.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record QueueRetentionWait(string Queue, TopicPartition Partition, long Offset, TimeSpan Age, bool IsScheduled);
 
 /// <summary>Something that needs attention.</summary>
 /// <param name="Sentence">A one-sentence description.</param>

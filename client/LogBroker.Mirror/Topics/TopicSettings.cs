@@ -7,9 +7,13 @@ namespace LogBroker.Mirror.Topics;
 /// <summary>Decides which of a topic's settings are copied. Pure.</summary>
 internal static class TopicSettings
 {
+    /// <summary>Marks a <c>retention.ms</c> that was the source's default, so that it still waits for queues.</summary>
+    public const string InheritedKey = "retention.ms.inherited";
+
     /// <summary>As many ids as fit into the value of <c>mirror.origins</c>.</summary>
     private const int OriginsMax = 30;
 
+    private const string RetentionKey = "retention.ms";
     private const string DifferenceKey = "message.timestamp.difference.max.ms";
     private const string AfterKey = "message.timestamp.after.max.ms";
     private const string BeforeKey = "message.timestamp.before.max.ms";
@@ -20,7 +24,7 @@ internal static class TopicSettings
     [
         MirrorsAdmin.SourceKey, "leader.replication.throttled.replicas", "follower.replication.throttled.replicas",
         "message.format.version", "message.downconversion.enable", ArchiveAdmin.EnableKey, "remote.log.copy.disable",
-        "remote.log.delete.on.disable", "local.retention.ms", "local.retention.bytes",
+        "remote.log.delete.on.disable", "local.retention.ms", "local.retention.bytes", InheritedKey,
     ];
 
     /// <summary>
@@ -57,7 +61,7 @@ internal static class TopicSettings
     }
 
     /// <summary>Returns what must be set so that the target's topic behaves like the source's.</summary>
-    public static Dictionary<string, string> ChangesOf(IEnumerable<SourceSetting> source, TopicDescription target)
+    public static Dictionary<string, string> ChangesOf(IReadOnlyList<SourceSetting> source, TopicDescription target)
     {
         var current = target.Config.ToDictionary(c => c.Key);
 
@@ -65,8 +69,20 @@ internal static class TopicSettings
         bool NeedsChange(SourceSetting setting) => current.TryGetValue(setting.Name, out TopicConfigEntry? entry)
             ? entry.Value != setting.Value || (setting.Source == SettingSource.Topic && entry.Origin != ConfigOrigin.Topic)
             : setting.Source != SettingSource.Default;
-        return source.Where(s => s.Value is not null && !NeverCopied.Contains(s.Name) && NeedsChange(s))
+        Dictionary<string, string> changes = source.Where(s => s.Value is not null && !NeverCopied.Contains(s.Name) && NeedsChange(s))
             .ToDictionary(s => s.Name, s => s.Value!);
+
+        // A change of retention.ms removes the target's mark.
+        bool setsRetention = changes.ContainsKey(RetentionKey);
+        bool isMarked = !setsRetention && current.GetValueOrDefault(InheritedKey)?.Value == "true";
+        bool needsMark = HasDefaultRetention(source)
+            && (setsRetention || current.GetValueOrDefault(RetentionKey)?.Origin == ConfigOrigin.Topic);
+        if (needsMark != isMarked)
+        {
+            changes[InheritedKey] = needsMark ? "true" : "false";
+        }
+
+        return changes;
     }
 
     public static bool IsOfLogBroker(IEnumerable<SourceSetting> settings) => settings.Any(s => s.Name == MirrorsAdmin.SourceKey);
@@ -90,4 +106,7 @@ internal static class TopicSettings
             $"max.message.bytes is {bytes}, but a batch above {Limits.BatchBytesMax} bytes stops its partition",
         _ => null,
     };
+
+    private static bool HasDefaultRetention(IReadOnlyList<SourceSetting> source) => IsOfLogBroker(source)
+        && source.Any(s => s is { Name: RetentionKey, Source: not SettingSource.Topic } or { Name: InheritedKey, Value: "true" });
 }

@@ -141,6 +141,7 @@ internal sealed class TopicSync(MirrorClusters clusters, bool validateOnly = fal
 
         changes.Remove(MirrorsAdmin.SourceKey);
         changes.Remove(MirrorsAdmin.OriginsKey);
+        changes.Remove(TopicSettings.InheritedKey);
         return new SyncedTopic(pair with { Target = after }, action, changes, notes);
     }
 

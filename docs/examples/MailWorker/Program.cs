@@ -6,9 +6,7 @@ builder.Configuration["ConnectionStrings:log"] ??= "localhost:7070";
 builder.AddLogBrokerClient("log");
 builder.Services.AddLogBrokerProducer<string, Mail>("mails");
 builder.Services.AddLogBrokerQueueHandler<Mailer>(topic: "mails", queue: "mailer", options => options with { Attempts = 3 });
-
-// With this setting, retention deletes no job that a queue has not finished.
-builder.Services.AddLogBrokerTopic("mails", topic => topic.Config["retention.queues"] = "wait");
+builder.Services.AddLogBrokerTopic("mails");
 using var host = builder.Build();
 try
 {

@@ -25,7 +25,9 @@ internal static class KafkaTopicConfigs
 
     /// <summary>Tools that reconcile topics with a specification delete the topic's own settings, and MirrorMaker copies them.</summary>
     private static KafkaConfigSource SourceOf(TopicConfigKey key) =>
-        key.Key == TopicConfigKeys.MisplacedKeys ? KafkaConfigSource.StaticBroker : KafkaConfigSource.Topic;
+        key.Key is TopicConfigKeys.MisplacedKeys or TopicConfigKeys.InheritedRetention or TopicConfigKeys.DeadLetters
+            ? KafkaConfigSource.StaticBroker
+            : KafkaConfigSource.Topic;
 
     private static KafkaConfigSynonym[] DefaultsOf(TopicConfigKey key, EffectiveDefaults defaults) => DefaultKeys.Of(key) is { } known
         ? KafkaDefaults.SynonymsOf(known, defaults)

@@ -15,6 +15,8 @@ public sealed class CliQueueTests(CliBroker broker) : IClassFixture<CliBroker>
         Assert.Contains("exists", (await queue.Run("create", "--if-not-exists")).MustSucceed().Error);
 
         string topic = await broker.NewTopic();
+        Assert.DoesNotContain("warning", (await CliQueue.Unused(broker).Run("create", "--topic", topic)).MustSucceed().Error);
+        (await broker.Run("topic", "alter", topic, "--set", "retention.ms=30d", "--yes")).MustSucceed();
         CliRun warned = (await CliQueue.Unused(broker).Run("create", "--topic", topic)).MustSucceed();
         Assert.Contains($"logbroker topic alter {topic} --set retention.queues=wait", warned.Error);
     }

@@ -54,6 +54,8 @@ internal sealed class StubBroker(int nodeId) : IBroker, IDefaults
 
     public IQueues Queues => throw new NotSupportedException();
 
+    public IEnumerable<RetentionWait> RetentionWaits => [];
+
     public Views.ISearchIndexes SearchIndexes => throw new NotSupportedException();
 
     public IMirrors Mirrors => throw new NotSupportedException();
