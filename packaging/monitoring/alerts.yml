@@ -278,6 +278,22 @@ groups:
             Start its workers. If the queue is no longer needed, remove it with "logbroker queue delete", because retention may wait for
             it.
 
+      # A job that is scheduled beyond the time limit is normal, and counts only once a disk is half full.
+      - alert: LogBrokerQueueHoldsRetention
+        expr: >-
+          max by (job, queue) (logbroker_queue_oldest_unfinished_seconds) and on (job, queue) (
+          logbroker_queue_retention_waiting_partitions{reason="overdue"} > 0
+          or (logbroker_queue_retention_waiting_partitions{reason="scheduled"} > 0
+          and on (job) logbroker_disk_free_bytes / logbroker_disk_total_bytes < 0.5))
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Retention waits for queue {{ $labels.queue }}, whose oldest job is {{ $value | humanizeDuration }} old."
+          description: >-
+            Retention keeps that job and all later records, so the disks fill. "logbroker cluster health" names the job. Start the
+            queue's workers, or drop its jobs with "logbroker queue reset" or "logbroker queue delete".
+
       - alert: LogBrokerQueueRecordsDead
         expr: >-
           sum by (job, queue) (increase(logbroker_queue_finished_total{outcome="dead"}[15m])) > 0

@@ -432,6 +432,44 @@ tests:
                 Start its workers. If the queue is no longer needed, remove it with "logbroker queue delete", because retention may wait
                 for it.
 
+  - name: QueueHoldsRetention
+    interval: 1m
+    input_series:
+      - { series: 'logbroker_queue_oldest_unfinished_seconds{job="logbroker",instance="host1:7080",queue="billing"}', values: '691200x70' }
+      - { series: 'logbroker_queue_retention_waiting_partitions{job="logbroker",instance="host1:7080",queue="billing",reason="overdue"}', values: '0x9 1x60' }
+      - { series: 'logbroker_queue_oldest_unfinished_seconds{job="logbroker",instance="host1:7080",queue="reminders"}', values: '691200x70' }
+      - { series: 'logbroker_queue_retention_waiting_partitions{job="logbroker",instance="host1:7080",queue="reminders",reason="scheduled"}', values: '1x70' }
+      - { series: 'logbroker_queue_oldest_unfinished_seconds{job="logbroker",instance="host1:7080",queue="unlimited"}', values: '691200x70' }
+      - { series: 'logbroker_queue_retention_waiting_partitions{job="logbroker",instance="host1:7080",queue="unlimited",reason="overdue"}', values: '0x70' }
+      - { series: 'logbroker_disk_total_bytes{job="logbroker",instance="host1:7080"}', values: '100x70' }
+      - { series: 'logbroker_disk_free_bytes{job="logbroker",instance="host1:7080"}', values: '80x39 40x30' }
+    alert_rule_test:
+      - { alertname: LogBrokerQueueHoldsRetention, eval_time: 24m }
+      - alertname: LogBrokerQueueHoldsRetention
+        eval_time: 39m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: "logbroker", queue: "billing" }
+            exp_annotations:
+              summary: "Retention waits for queue billing, whose oldest job is 8d 0h 0m 0s old."
+              description: >-
+                Retention keeps that job and all later records, so the disks fill. "logbroker cluster health" names the job. Start the
+                queue's workers, or drop its jobs with "logbroker queue reset" or "logbroker queue delete".
+      - alertname: LogBrokerQueueHoldsRetention
+        eval_time: 60m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: "logbroker", queue: "billing" }
+            exp_annotations:
+              summary: "Retention waits for queue billing, whose oldest job is 8d 0h 0m 0s old."
+              description: >-
+                Retention keeps that job and all later records, so the disks fill. "logbroker cluster health" names the job. Start the
+                queue's workers, or drop its jobs with "logbroker queue reset" or "logbroker queue delete".
+          - exp_labels: { severity: warning, job: "logbroker", queue: "reminders" }
+            exp_annotations:
+              summary: "Retention waits for queue reminders, whose oldest job is 8d 0h 0m 0s old."
+              description: >-
+                Retention keeps that job and all later records, so the disks fill. "logbroker cluster health" names the job. Start the
+                queue's workers, or drop its jobs with "logbroker queue reset" or "logbroker queue delete".
+
   - name: QueueRecordsDead
     interval: 1m
     input_series:

@@ -68,6 +68,11 @@ check_waiting_work() {
   expect 'sum(logbroker_queue_blocked_partitions{queue="reports", reason="no_worker"})' 3
   expect 'logbroker_queue_workers{queue="reports"}' 0
   expect_age 'logbroker_queue_oldest_ready_seconds{queue="reports"}' "${reports_written[@]}"
+  expect_age 'logbroker_queue_oldest_unfinished_seconds{queue="reports"}' "${reports_written[@]}"
+  expect 'sum(logbroker_queue_retention_waiting_partitions{queue="reports"})' 0
+  logbroker --quiet topic alter reports --set retention.ms=1000 --yes
+  expect 'sum(logbroker_queue_retention_waiting_partitions{queue="reports", reason="overdue"})' 3
+  logbroker --quiet topic alter reports --unset retention.ms --yes
 
   expect_age logbroker_cleaner_lag_seconds "${ledger_written[@]}"
 
