@@ -1,78 +1,92 @@
+using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Client.Extensions;
 
 /// <summary>Where a handler gets its records.</summary>
-internal enum HandlerSource
+internal abstract record HandlerSource
 {
-    Group,
+    public sealed record Group(ConsumerOptions Consumer) : HandlerSource;
 
     /// <summary>The dead letters of a group.</summary>
-    Replay,
+    public sealed record Replay(ConsumerOptions Consumer) : HandlerSource;
 
-    /// <summary>The queue that the consumer options name as their group.</summary>
-    Queue,
+    /// <summary>Queues in order of priority.</summary>
+    public sealed record Queues(IReadOnlyList<WorkerQueue> List) : HandlerSource;
 }
 
 /// <summary>The services and options of one registered handler.</summary>
-internal sealed class HandlerSetup(ClusterServices cluster, Type handler, ConsumerOptions consumer, HandlerOptions options)
+internal sealed class HandlerSetup(ClusterServices cluster, Type handler, HandlerSource source, HandlerOptions options)
 {
     private static readonly TimeSpan ReplayBackoff = TimeSpan.FromSeconds(5);
-
-    public HandlerSource Source { get; init; }
 
     public HandlerShutdown Shutdown { get; } = cluster.Provider.GetRequiredService<HandlerShutdown>();
 
     /// <summary>Returns the function that runs the handler. Invalid settings throw here, so that the host does not start.</summary>
     public Func<CancellationToken, Task> Prepare<TKey, TValue>()
     {
-        if (Source == HandlerSource.Queue)
-        {
-            options.ValidateForQueue(consumer.Topics.Single(), consumer.GroupId);
-        }
-        else
-        {
-            options.Validate(consumer);
-        }
-
+        Validate();
         LogBrokerClient client = cluster.Client;
         ISerde<TKey> keys = cluster.SerdeOf<TKey>();
         ISerde<TValue> values = cluster.SerdeOf<TValue>();
-        return stop => Source switch
+        return source switch
         {
-            HandlerSource.Replay => ReplayAsync(client, HandleAsync, keys, values, stop),
-            HandlerSource.Queue =>
-                client.HandleQueueAsync<TKey, TValue>(consumer.Topics.Single(), consumer.GroupId, HandleAsync, options, keys, values, stop),
-            _ => client.HandleAsync<TKey, TValue>(consumer, HandleAsync, options, keys, values, stop),
+            HandlerSource.Group group => stop => client.HandleAsync<TKey, TValue>(group.Consumer, HandleAsync, options, keys, values, stop),
+            HandlerSource.Replay replay => stop => ReplayAsync(client, replay.Consumer, HandleAsync, keys, values, stop),
+            HandlerSource.Queues queues =>
+                stop => client.HandleQueueAsync<TKey, TValue>(queues.List, HandleAsync, options, keys, values, stop),
+            _ => throw new UnreachableException(),
         };
     }
 
     /// <summary>As <see cref="Prepare"/>, for an <see cref="IRecordBatchHandler{TKey, TValue}"/>.</summary>
     public Func<CancellationToken, Task> PrepareBatches<TKey, TValue>()
     {
-        if (Source == HandlerSource.Queue)
+        if (source is HandlerSource.Queues queues)
         {
             throw new InvalidOperationException(
-                $"{handler.Name} handles batches, but queue {consumer.GroupId} delivers single records; "
+                $"{handler.Name} handles batches, but queue {queues.List[0].Name} delivers single records; "
                 + "implement IRecordHandler<TKey, TValue>, or register it with AddLogBrokerHandler");
         }
 
-        options.Validate(consumer);
+        Validate();
         LogBrokerClient client = cluster.Client;
         ISerde<TKey> keys = cluster.SerdeOf<TKey>();
         ISerde<TValue> values = cluster.SerdeOf<TValue>();
-        return stop => Source == HandlerSource.Replay
-            ? ReplayAsync(client, (record, token) => HandleBatchAsync([record], token), keys, values, stop)
-            : client.HandleBatchesAsync<TKey, TValue>(consumer, HandleBatchAsync, options, keys, values, stop);
+        return source switch
+        {
+            HandlerSource.Group group =>
+                stop => client.HandleBatchesAsync<TKey, TValue>(group.Consumer, HandleBatchAsync, options, keys, values, stop),
+            HandlerSource.Replay replay =>
+                stop => ReplayAsync(client, replay.Consumer, (record, token) => HandleBatchAsync([record], token), keys, values, stop),
+            _ => throw new UnreachableException(),
+        };
     }
 
     /// <summary>Creates a handler once as a check. Otherwise a missing dependency would turn every record into a dead letter.</summary>
     public Task VerifyAsync() => InScopeAsync(static _ => Task.CompletedTask);
 
+    private void Validate()
+    {
+        switch (source)
+        {
+            case HandlerSource.Group group:
+                options.Validate(group.Consumer);
+                break;
+            case HandlerSource.Replay replay:
+                options.Validate(replay.Consumer);
+                break;
+            case HandlerSource.Queues queues:
+                options.ValidateForQueues(queues.List);
+                break;
+        }
+    }
+
     /// <summary>Waits while the cluster is unavailable, as a handler does, so that an outage does not stop the host.</summary>
     private async Task ReplayAsync<TKey, TValue>(
         LogBrokerClient client,
+        ConsumerOptions consumer,
         Func<Record<TKey, TValue>, CancellationToken, Task> handle,
         ISerde<TKey> keys,
         ISerde<TValue> values,

@@ -4,7 +4,7 @@ namespace LogBroker.Client.Extensions;
 
 /// <summary>
 /// Handles the records of a topic; see <see cref="LogBrokerHandlers.AddLogBrokerHandler"/> and
-/// <see cref="LogBrokerHandlers.AddLogBrokerQueueHandler"/>. Each attempt at a record gets its own service scope, and a handler from it.
+/// <c>AddLogBrokerQueueHandler</c>. Each attempt at a record gets its own service scope, and a handler from it.
 /// </summary>
 public interface IRecordHandler<TKey, TValue> : IRecordHandler
 {

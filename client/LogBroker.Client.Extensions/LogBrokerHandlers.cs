@@ -31,8 +31,12 @@ public static class LogBrokerHandlers
         string group,
         Func<HandlerOptions, HandlerOptions>? configure = null,
         string? serviceKey = null)
-        where THandler : class, IRecordHandler =>
-        Add<THandler>(services, new Subscription(serviceKey, topic, group, HandlerSource.Group), configure);
+        where THandler : class, IRecordHandler
+    {
+        Subscribe<THandler>(services, new Subscription(serviceKey, topic, group, SubscriptionKind.Group));
+        StaticMemberValidation.Register(services, new RegisteredMember(serviceKey, group, $"the handler of {topic}"));
+        return Add<THandler>(services, serviceKey, group, cluster => new HandlerSource.Group(cluster.ConsumerOf(topic, group)), configure);
+    }
 
     /// <summary>
     /// Like <see cref="AddLogBrokerHandler"/>, but on a work queue: the instances of an application share records instead of partitions,
@@ -46,8 +50,32 @@ public static class LogBrokerHandlers
         Func<HandlerOptions, HandlerOptions>? configure = null, string? serviceKey = null)
         where THandler : class, IRecordHandler
     {
-        new HandlerOptions().ValidateForQueue(null, queue);
-        return Add<THandler>(services, new Subscription(serviceKey, topic, queue, HandlerSource.Queue), configure);
+        ArgumentNullException.ThrowIfNull(topic);
+        return services.AddLogBrokerQueueHandler<THandler>([new WorkerQueue(queue) { Topic = topic }], configure, serviceKey);
+    }
+
+    /// <summary>
+    /// Like the other overload, for queues in order of priority: a free call takes the job of the earliest queue, among the jobs that the
+    /// worker has received. The handler's options and its <see cref="HandlerControl"/> are those under the name of the first queue.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">One of the queues has a handler for its topic already.</exception>
+    public static IServiceCollection AddLogBrokerQueueHandler<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+        this IServiceCollection services, IReadOnlyList<WorkerQueue> queues,
+        Func<HandlerOptions, HandlerOptions>? configure = null, string? serviceKey = null)
+        where THandler : class, IRecordHandler
+    {
+        ArgumentNullException.ThrowIfNull(queues);
+        WorkerQueue[] list = [.. queues];
+
+        // What depends on the handler's options is checked when the host starts.
+        new HandlerOptions().ValidateForQueues([.. list.Select(static queue => new WorkerQueue(queue.Name))]);
+        foreach (WorkerQueue queue in list)
+        {
+            Subscribe<THandler>(services, new Subscription(serviceKey, queue.Topic, queue.Name, SubscriptionKind.Queue));
+        }
+
+        return Add<THandler>(services, serviceKey, list[0].Name, _ => new HandlerSource.Queues(list), configure);
     }
 
     /// <summary>
@@ -60,44 +88,71 @@ public static class LogBrokerHandlers
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
         this IServiceCollection services, string topic, string group,
         Func<HandlerOptions, HandlerOptions>? configure = null, string? serviceKey = null)
-        where THandler : class, IRecordHandler =>
-        Add<THandler>(services, new Subscription(serviceKey, topic, group, HandlerSource.Replay), configure);
-
-    private static IServiceCollection Add<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
-        IServiceCollection services, Subscription subscription, Func<HandlerOptions, HandlerOptions>? configure)
         where THandler : class, IRecordHandler
     {
-        (string? serviceKey, string topic, string group, HandlerSource source) = subscription;
+        Subscribe<THandler>(services, new Subscription(serviceKey, topic, group, SubscriptionKind.Replay));
+        return Add<THandler>(services, serviceKey, group, cluster => new HandlerSource.Replay(cluster.ConsumerOf(topic, group)), configure);
+    }
+
+    /// <summary>Refuses a second handler for the same records.</summary>
+    private static void Subscribe<THandler>(IServiceCollection services, Subscription subscription)
+    {
+        (string? serviceKey, string? topic, string group, SubscriptionKind kind) = subscription;
         ArgumentNullException.ThrowIfNull(services);
-        new ConsumerOptions { GroupId = group, Topics = [topic] }.Validate();
-        if (services.Any(s => !s.IsKeyedService && subscription.Equals(s.ImplementationInstance)))
+        bool readsAllTopics = kind == SubscriptionKind.Queue && topic is null;
+        if (!readsAllTopics)
         {
-            string kind = source == HandlerSource.Queue ? "queue" : "group";
-            throw new InvalidOperationException(
-                $"{kind} {group} has a {(source == HandlerSource.Replay ? "replay" : "handler")} for topic {topic} already, "
-                + $"so each would get only some of the records; give {typeof(THandler).Name} a {kind} of its own");
+            new ConsumerOptions { GroupId = group, Topics = [topic!] }.Validate();
         }
 
-        if (source == HandlerSource.Group)
+        if (services.Any(s => !s.IsKeyedService && s.ImplementationInstance is Subscription other && subscription.Overlaps(other)))
         {
-            StaticMemberValidation.Register(services, new RegisteredMember(serviceKey, group, $"the handler of {topic}"));
+            string reader = kind == SubscriptionKind.Queue ? "queue" : "group";
+            throw new InvalidOperationException(
+                $"{reader} {group} has a {(kind == SubscriptionKind.Replay ? "replay" : "handler")} "
+                + (topic is null ? "" : $"for topic {topic} ")
+                + $"already, so each would get only some of the records; give {typeof(THandler).Name} a {reader} of its own");
         }
 
         services.AddSingleton(subscription);
+        if (topic is not null)
+        {
+            ClusterServices.SetDefaultTopic(services, serviceKey, group, topic);
+        }
+    }
+
+    /// <summary>Registers the service that runs a handler, with the options and the control that have this name.</summary>
+    private static IServiceCollection Add<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+        IServiceCollection services, string? serviceKey, string name, Func<ClusterServices, HandlerSource> sourceOf,
+        Func<HandlerOptions, HandlerOptions>? configure)
+        where THandler : class, IRecordHandler
+    {
         services.TryAddScoped<THandler>();
         services.TryAddSingleton(static provider => new HandlerShutdown(provider));
-        services.TryAddKeyedSingleton(group, new HandlerControl());
-        ClusterServices.SetDefaultTopic(services, serviceKey, group, topic);
+        services.TryAddKeyedSingleton(name, new HandlerControl());
         return services.AddSingleton<IHostedService>(provider =>
         {
             var cluster = new ClusterServices(provider, serviceKey);
-            HandlerOptions options = cluster.Settings.Handlers.TryGetValue(group, out HandlerOptions? known) ? known : new HandlerOptions();
+            HandlerOptions options = cluster.Settings.Handlers.TryGetValue(name, out HandlerOptions? known) ? known : new HandlerOptions();
             options = configure?.Invoke(options) ?? options;
-            options = options with { Control = options.Control ?? provider.GetRequiredKeyedService<HandlerControl>(group) };
-            var setup = new HandlerSetup(cluster, typeof(THandler), cluster.ConsumerOf(topic, group), options) { Source = source };
+            options = options with { Control = options.Control ?? provider.GetRequiredKeyedService<HandlerControl>(name) };
+            var setup = new HandlerSetup(cluster, typeof(THandler), sourceOf(cluster), options);
             return new HandlerService(setup, THandler.Prepare(setup), provider.GetService<IHostApplicationLifetime>());
         });
     }
 
-    private sealed record Subscription(string? Cluster, string Topic, string Group, HandlerSource Source);
+    private enum SubscriptionKind
+    {
+        Group,
+        Replay,
+        Queue,
+    }
+
+    /// <summary>The records that a handler gets. Without a topic, those of all topics of its queue.</summary>
+    private sealed record Subscription(string? Cluster, string? Topic, string Group, SubscriptionKind Kind)
+    {
+        public bool Overlaps(Subscription other) =>
+            (Cluster, Group, Kind) == (other.Cluster, other.Group, other.Kind)
+            && (Topic is null || other.Topic is null || Topic == other.Topic);
+    }
 }

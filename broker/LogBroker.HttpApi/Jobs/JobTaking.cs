@@ -66,7 +66,9 @@ internal sealed class JobTaking(HttpCall call, string queue)
     private async Task<ReceivedRecord?> WaitAsync(TimeSpan wait)
     {
         long begin = call.Api.Time.GetTimestamp();
-        IReadOnlyList<string> topics = (await _client.Queues.GetAsync(queue, call.Cancellation)).Topics;
+        QueueDefinition definition = await _client.Queues.GetAsync(queue, call.Cancellation);
+        DeadLetterRequirement.Check(definition);
+        IReadOnlyList<string> topics = definition.Topics;
         Leader[] leaders = await LeadersAsync(topics, refreshes: false);
         foreach (Leader leader in leaders)
         {

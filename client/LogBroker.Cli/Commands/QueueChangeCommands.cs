@@ -11,7 +11,7 @@ internal static class QueueChangeCommands
     {
         var args = new QueueArguments();
         var settings = new QueueSettingOptions("--set");
-        Option<string[]> unset = Options.Repeatable("--unset", null, "KEY", "Reset to Kafka's default.");
+        Option<string[]> unset = Options.Repeatable("--unset", null, "KEY", "Give a setting the value that a new queue has.");
         Option<string[]> add = Options.Repeatable("--add-topic", null, "TOPIC", "Read this topic too.");
         Option<string[]> remove = Options.Repeatable("--remove-topic", null, "TOPIC", "Stop reading this topic, and forget its state.");
         var change = new ChangeConfirmation();
@@ -151,6 +151,7 @@ internal static class QueueChangeCommands
     {
         await using LogBrokerClient client = context.CreateClient();
         QueueDefinition before = await client.Queues.GetAsync(name, ct);
+        update = WithValuesOfNewQueue(update, before);
         QueueDefinition planned = await client.Queues.UpdateAsync(name, update, validateOnly: true, ct);
         List<string> removed = [.. Lines(before).Except(Lines(planned))], added = [.. Lines(planned).Except(Lines(before))];
         foreach (var line in removed)
@@ -178,6 +179,30 @@ internal static class QueueChangeCommands
 
         static IEnumerable<string> Lines(QueueDefinition queue) => queue.Topics.Select(topic => $"topic {topic}")
             .Concat(queue.Settings.Select(s => $"{s.Key}={s.Value}{(s.IsDefault ? " (default)" : "")}"));
+    }
+
+    /// <summary>The broker would unset a key to Kafka's default, which for example drops dead records.</summary>
+    private static QueueUpdate WithValuesOfNewQueue(QueueUpdate update, QueueDefinition queue)
+    {
+        if (update.Unset.FirstOrDefault(update.Set.ContainsKey) is { } both)
+        {
+            throw CliException.Usage($"{both} is both set and unset", "leave out one of them");
+        }
+
+        string? firstTopic = queue.Topics.Except(update.RemoveTopics).Concat(update.AddTopics).FirstOrDefault();
+        if (firstTopic is null && update.Unset.Contains(QueueSetting.DeadLetterTopic))
+        {
+            throw CliException.Usage(
+                $"--unset {QueueSetting.DeadLetterTopic}: a new queue names it after its first topic, and queue {queue.Name} reads none",
+                "use --dead-letter-topic TOPIC");
+        }
+
+        IReadOnlyDictionary<string, string> ofNewQueue = NewQueueSettings.For(firstTopic ?? "");
+        return update with
+        {
+            Set = update.Set.Concat(ofNewQueue.Where(setting => update.Unset.Contains(setting.Key))).ToDictionary(),
+            Unset = [.. update.Unset.Except(ofNewQueue.Keys)],
+        };
     }
 
     /// <summary>Leaves out a topic that cannot be described now, because the reset may have been applied already.</summary>

@@ -13,9 +13,12 @@ internal sealed class QueueWorkCommand
         and any other retries it. The end of stderr goes into the dead letter. The lock is renewed while the command runs.
         Variables: LOGBROKER_RECORD_QUEUE, _TOPIC, _PARTITION, _OFFSET, _ATTEMPT and _KEY.
         A command that cannot be started, or that Ctrl-C interrupts, costs its record no attempt.
+        With several queues, a free command takes the job of the earliest queue, among the jobs that the worker has received.
         """;
 
-    private readonly QueueArguments _args = new();
+    private readonly Argument<string[]> _queues =
+        new("queue") { HelpName = "QUEUE", Description = "The queues, the most urgent first.", Arity = ArgumentArity.OneOrMore };
+
     private readonly Argument<string[]> _command =
         new("command") { HelpName = "COMMAND", Description = "The program and its arguments.", Arity = ArgumentArity.ZeroOrMore };
 
@@ -38,13 +41,14 @@ internal sealed class QueueWorkCommand
         var it = new QueueWorkCommand();
         return new CliCommand("work", "Run a command for each record, and settle the record by its exit code.")
         {
-            Arguments = { it._args.Queue, it._command },
+            Arguments = { it._queues, it._command },
             Trailing = it._command,
             Options = { it._concurrency, it._count, it._input, it._attemptTimeout, it._drainTimeout, it._decode },
             Examples =
             [
                 ("queue work mail -- ./send-mail.sh", "one job at a time, until Ctrl-C"),
                 ("queue work mail -j 8 --attempt-timeout 2m -- python3 send.py", "eight at a time, two minutes at most for each"),
+                ("queue work passwords newsletters -- ./send-mail.sh", "newsletters only while no password is waiting"),
                 ("queue work mail -n 1 -i jsonl -- jq .key", "one job, with key and headers"),
             ],
             Details = Help,
@@ -55,13 +59,7 @@ internal sealed class QueueWorkCommand
     private async Task<ExitCode> RunAsync(CommandContext context, CancellationToken ct)
     {
         ParseResult arguments = context.Arguments;
-        string[] command = arguments.GetValue(_command) ?? [];
-        if (command.Length == 0 || command.Length != TrailingWords.CountIn(arguments))
-        {
-            throw CliException.Usage(
-                "expected one queue, then --, then the command", "for example: logbroker queue work mail -- ./send-mail.sh");
-        }
-
+        (WorkerQueue[] queues, string[] command) = ReadWords(arguments);
         long runsMax = arguments.GetValue(_count) ?? long.MaxValue;
         var options = new HandlerOptions
         {
@@ -73,19 +71,43 @@ internal sealed class QueueWorkCommand
 
         // Fails fast if the broker or the queue is missing. Later outages may be restarts, so the worker waits them out.
         await using LogBrokerClient client = context.CreateRetryingClient();
-        QueueDefinition queue = await client.Queues.GetAsync(_args.NameIn(context), ct);
-        if (context.Host.StderrIsTerminal)
+        foreach (WorkerQueue queue in queues)
         {
-            context.Info($"working on queue {queue.Name}; Ctrl-C stops");
+            await client.Queues.GetAsync(queue.Name, ct);
         }
 
-        using var run = new WorkRun(context, queue.Name, program, options, ct)
+        if (context.Host.StderrIsTerminal)
+        {
+            context.Info($"working on queue {string.Join(", then ", queues.Select(queue => queue.Name))}; Ctrl-C stops");
+        }
+
+        using var run = new WorkRun(context, queues, program, options, ct)
         {
             RunsMax = runsMax,
             PassesJson = arguments.GetValue(_input) == "jsonl",
             Decoder = arguments.GetValue(_decode) ? new RecordDecoder(context.Host.Time) : null,
         };
         return await run.RunAsync(client);
+    }
+
+    /// <summary>Splits the words at <c>--</c>, which the parser ignores when it divides them among the arguments.</summary>
+    private (WorkerQueue[] Queues, string[] Command) ReadWords(ParseResult arguments)
+    {
+        string[] words = [.. arguments.GetRequiredValue(_queues), .. arguments.GetValue(_command) ?? []];
+        int commandWords = TrailingWords.CountIn(arguments) ?? 0;
+        if (commandWords == 0 || commandWords == words.Length)
+        {
+            throw CliException.Usage(
+                "expected one or more queues, then --, then the command", "for example: logbroker queue work mail -- ./send-mail.sh");
+        }
+
+        string[] names = words[..^commandWords];
+        if (names.CountBy(name => name).FirstOrDefault(name => name.Value > 1).Key is { } repeated)
+        {
+            throw CliException.Usage($"queue {ShownValue.Of(repeated)} is given twice", "name each queue once, the most urgent first");
+        }
+
+        return ([.. names.Select(name => new WorkerQueue(QueueArguments.Checked(name)))], words[^commandWords..]);
     }
 
     private static TimeSpan Duration(ParseResult arguments, Option<string?> option, string byDefault, string max)

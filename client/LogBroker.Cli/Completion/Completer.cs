@@ -94,6 +94,11 @@ internal sealed class Completer(CommandTree tree, CliHost host)
         Argument? argument = _arguments.Count < _command.Arguments.Count
             ? _command.Arguments[_arguments.Count]
             : _command.Arguments.LastOrDefault(a => a.Arity.MaximumNumberOfValues > 1);
+        if (_command is CliCommand { Trailing: { } trailing })
+        {
+            argument = _hasOptionsEnded ? trailing : _command.Arguments[0];
+        }
+
         if (argument is null)
         {
             return current.Length == 0 ? OptionNames() : CompletionResponse.Nothing;

@@ -7,8 +7,8 @@ namespace LogBroker.Cli;
 /// One run of <c>queue work</c>: turns exit codes into settlements. A failure that is not the record's fault stops the run, and the
 /// record is given back without a failed attempt.
 /// </summary>
-internal sealed class WorkRun(CommandContext context, string queue, JobProgram program, HandlerOptions options, CancellationToken ct)
-    : IDisposable
+internal sealed class WorkRun(
+    CommandContext context, WorkerQueue[] queues, JobProgram program, HandlerOptions options, CancellationToken ct) : IDisposable
 {
     /// <summary>EX_DATAERR of sysexits.h: the input is wrong, so another attempt is useless.</summary>
     public const int RejectExitCode = 65;
@@ -47,7 +47,7 @@ internal sealed class WorkRun(CommandContext context, string queue, JobProgram p
         {
             HandlerOptions settling = options with { IsRetriable = e => e is not JobFailedException { IsRejection: true } };
             await client.HandleQueueAsync<byte[]?, byte[]?>(
-                queue, (record, attempt) => HandleAsync(client, record, attempt), settling, cancellationToken: stopWorker.Token);
+                queues, (record, attempt) => HandleAsync(client, record, attempt), settling, cancellationToken: stopWorker.Token);
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
@@ -112,7 +112,7 @@ internal sealed class WorkRun(CommandContext context, string queue, JobProgram p
             }
 
             ReadOnlyMemory<byte> input = PassesJson ? JobInput.JsonLine(job) : job.Value.GetValueOrDefault();
-            exit = await program.RunAsync(input, JobInput.Variables(queue, job, record.Attempt), attempt);
+            exit = await program.RunAsync(input, JobInput.Variables(record.Queue!, job, record.Attempt), attempt);
         }
         catch (Exception e) when (e is CliException or LogBrokerException)
         {

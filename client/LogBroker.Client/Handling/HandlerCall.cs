@@ -40,6 +40,9 @@ internal sealed class HandlerCall<TKey, TValue>(
 {
     private readonly HandlerInvoker<Record<TKey, TValue>> _invoker = new(calls, group, options, handler);
 
+    /// <summary>Null in a group.</summary>
+    public string? Queue { get; init; }
+
     public async Task<EndedCall> TryAsync(PendingRecord pending, int attempt, CancellationToken abort)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(abort);
@@ -59,7 +62,7 @@ internal sealed class HandlerCall<TKey, TValue>(
         try
         {
             var typed = await deserializers.DeserializeAsync(record, origin?.Topic ?? record.Topic, token).ConfigureAwait(false);
-            typed = WithOrigin(typed, origin) with { Attempt = attempt };
+            typed = WithOrigin(typed, origin) with { Attempt = attempt, Queue = Queue };
             ended = await _invoker.CallAsync(typed, early, token, abort).ConfigureAwait(false);
         }
         catch (Exception e)

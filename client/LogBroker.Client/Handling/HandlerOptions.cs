@@ -99,7 +99,7 @@ public sealed record HandlerOptions
     /// <summary>
     /// While this many records are pending, each partition is read only until it has one pending record, or one batch. Default 1,000; 1 to
     /// 1,000,000. Unless it is set, a queue's worker whose calls are short holds up to 4,000, or twice <see cref="Concurrency"/> if that is
-    /// more. A worker holds at most 25,000.
+    /// more. A worker holds at most 25,000. A worker of several queues has this limit, and that of the bytes, for each.
     /// </summary>
     public int PendingRecordsMax
     {
@@ -199,6 +199,29 @@ public sealed record HandlerOptions
         {
             Check.Topic(topic);
             CheckDeadLetterTopics(new ConsumerOptions { GroupId = queue, Topics = [topic] });
+        }
+    }
+
+    /// <summary>Checks these options for a worker of several queues, and the list of those.</summary>
+    /// <exception cref="ArgumentException">The list is empty or names a queue twice, or an option is invalid.</exception>
+    /// <exception cref="LogBrokerException">A topic name is not well-formed.</exception>
+    public void ValidateForQueues(IReadOnlyList<WorkerQueue> queues)
+    {
+        ArgumentNullException.ThrowIfNull(queues);
+        if (queues.Count == 0)
+        {
+            throw new ArgumentException("the list of queues is empty; name at least one", nameof(queues));
+        }
+
+        HashSet<string> names = [];
+        foreach (WorkerQueue queue in queues)
+        {
+            ArgumentNullException.ThrowIfNull(queue, nameof(queues));
+            queue.OptionsFrom(this).ValidateForQueue(queue.Topic, queue.Name);
+            if (!names.Add(queue.Name))
+            {
+                throw new ArgumentException($"queue {ShownValue.Of(queue.Name)} is in the list twice; name it once", nameof(queues));
+            }
         }
     }
 

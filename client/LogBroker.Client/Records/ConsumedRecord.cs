@@ -113,4 +113,7 @@ public readonly record struct Record<TKey, TValue>(
     /// queue the broker counts it, and it restarts only with a redrive or a reset.
     /// </summary>
     public int Attempt { get; init; }
+
+    /// <summary>The queue that has delivered it to a worker; otherwise null.</summary>
+    public string? Queue { get; init; }
 }

@@ -2,12 +2,15 @@ namespace LogBroker.Client;
 
 /// <summary>
 /// One of a worker's concurrent calls of the handler. It is reused with its tokens, so that a call allocates none. Changed under the
-/// lock of <see cref="WorkerState"/>.
+/// lock of <see cref="CallPool"/>.
 /// </summary>
 internal sealed class CallSlot
 {
     private CancellationTokenSource _call = new();
     private CancellationTokenSource _abort = new();
+
+    /// <summary>The queue of the latest call; null before the first.</summary>
+    public WorkerState? Queue { get; private set; }
 
     /// <summary>The delivery of the running call's record; null between calls.</summary>
     public LockedRecords? Delivery { get; set; }
@@ -30,8 +33,9 @@ internal sealed class CallSlot
     /// <summary>Cancelled when the call must end for a reason that is not the record's fault: a stop, or a lost lock.</summary>
     public CancellationToken Aborted => _abort.Token;
 
-    public void Begin(LockedRecords delivery, int index, TimeSpan now)
+    public void Begin(WorkerState queue, LockedRecords delivery, int index, TimeSpan now)
     {
+        Queue = queue;
         Delivery = delivery;
         Index = index;
         StartedAt = now;

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Google.Protobuf.Collections;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 
@@ -28,6 +29,10 @@ internal sealed class LockedRecords
 {
     private readonly WorkMessage _message;
     private readonly TimeSpan _lockDuration;
+    private readonly RepeatedField<long> _expiresInMs;
+
+    /// <summary>At or before the time of the delivery, so that no record seems to expire later than it does.</summary>
+    private readonly long _deliveredAtMs;
     private LockedRecord[] _records;
     private int _unfinished;
 
@@ -39,6 +44,8 @@ internal sealed class LockedRecords
         Generation = delivery.Generation;
         _lockDuration = TimeSpan.FromMilliseconds(delivery.LockMs);
         LockedAt = TimeSpan.FromMilliseconds(delivery.LockedAtMs);
+        _deliveredAtMs = delivery.LockedAtMs;
+        _expiresInMs = delivery.ExpiresInMs;
         _records = ArrayPool<LockedRecord>.Shared.Rent(checked((int)delivery.Ranges.Sum(static r => r.Last - r.First + 1)));
         foreach (WorkDelivery.Types.Range range in delivery.Ranges)
         {
@@ -88,6 +95,10 @@ internal sealed class LockedRecords
     public bool IsLost { get; set; }
 
     public ref LockedRecord this[int index] => ref _records[index];
+
+    /// <summary>Compares durations only, so the worker's wall clock may differ from the broker's.</summary>
+    public bool HasExpired(int index, TimeSpan now) =>
+        index < _expiresInMs.Count && _expiresInMs[index] != 0 && now.TotalMilliseconds - _deliveredAtMs >= _expiresInMs[index];
 
     /// <summary>Marks a record as finished. Returns true if it was the last, after which none may be accessed.</summary>
     public bool Finish(int index)

@@ -24,7 +24,7 @@ internal sealed class QueueSubscription(LogBrokerClient client, string? topic, s
     public int AttemptsMax { get; private set; } = int.MaxValue;
 
     /// <summary>Refreshes the queue's partitions and their leaders. Returns null if the lookup must be repeated.</summary>
-    /// <exception cref="LogBrokerException">The lookup failed, or the queue is missing.</exception>
+    /// <exception cref="LogBrokerException">The lookup failed, or the queue is missing or does not suit the worker.</exception>
     public async Task<HashSet<TopicPartition>?> FindPartitionsAsync(bool useOtherServer, CancellationToken cancellation)
     {
         try
@@ -71,6 +71,7 @@ internal sealed class QueueSubscription(LogBrokerClient client, string? topic, s
         QueueDefinition definition = own is not null && own.TopicId != _topicId
             ? await EnsureAsync(own.Name, cancellation).ConfigureAwait(false)
             : await client.Queues.GetAsync(queue, useOtherServer && own is null, cancellation).ConfigureAwait(false);
+        RequireDeadLetterTopic(definition);
         _topicId = own?.TopicId;
         bool isNumber = int.TryParse(definition.ValueOf(QueueSetting.Attempts), CultureInfo.InvariantCulture, out int limit);
         AttemptsMax = isNumber && limit > 0 ? limit : int.MaxValue;
@@ -90,6 +91,9 @@ internal sealed class QueueSubscription(LogBrokerClient client, string? topic, s
         return definition.Topics.Contains(own.Name) ? [own] : throw new LogBrokerException(
             ErrorCode.UnknownQueue, $"queue {ShownValue.Of(queue)} no longer reads topic {topic}; restart the worker to add it again");
     }
+
+    private void RequireDeadLetterTopic(QueueDefinition definition) =>
+        DeadLetterRequirement.Check(definition, topic is null ? options.DeadLetterTopic : options.DeadLetterTopicOf(topic));
 
     /// <summary>Unlike other settings, a different filter is an error: the handler would get records that it does not expect.</summary>
     private void RequireFilter(QueueDefinition definition)
@@ -121,6 +125,7 @@ internal sealed class QueueSubscription(LogBrokerClient client, string? topic, s
         }
 
         RequireFilter(found);
+        RequireDeadLetterTopic(found);
         if (!found.Topics.Contains(name))
         {
             var update = new QueueUpdate { AddTopics = [name] };

@@ -4,38 +4,32 @@ using LogBroker.Protocol.V1;
 namespace LogBroker.Client;
 
 /// <summary>
-/// The records that a worker holds: it starts calls for them, renews their locks, and decides when streams send settlements and credit.
-/// Thread-safe through <see cref="Lock"/>, which also guards its partitions and streams. No handler runs under it.
+/// The records that a worker holds in one queue: it passes them to calls, renews their locks, and decides when streams send settlements and
+/// credit. Thread-safe through the lock of its <see cref="CallPool"/>.
 /// </summary>
-internal sealed class WorkerState(
-    BrokerCalls calls, string queue, HandlerOptions options, QueueAttempts attempts, Action<Exception> fail, CancellationToken stopping)
+internal sealed class WorkerState(BrokerCalls calls, string queue, HandlerOptions options, CallPool pool, QueueAttempts attempts)
 {
     /// <summary>How often <see cref="OnTick"/> must be called.</summary>
     public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The settlement of a shorter call may wait for those of the next calls.</summary>
-    private static readonly TimeSpan ShortCall = TimeSpan.FromMilliseconds(1);
-
     /// <summary>When a record has waited this long for its call, a grown window is given back, so that other workers can help.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(1);
 
-    private readonly long _origin = calls.Options.TimeProvider.GetTimestamp();
     private readonly UnstartedRecords _unstarted = new();
-    private readonly List<CallSlot> _slots = [];
-    private readonly Stack<CallSlot> _idleSlots = new();
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _running;
 
-    /// <summary>The running attempts that only wait for their calls' records. They do not count toward the concurrency.</summary>
-    private int _waiting;
+    /// <summary>The size of the records whose attempts only wait for their calls' records.</summary>
     private long _waitingBytes;
     private int _finishedSinceFlush;
-    private bool _isSlotStarting;
+    private bool _isStarved;
     private bool _isStopped;
     private bool _isClosing;
 
-    public Lock Lock { get; } = new();
+    public Lock Lock => pool.Lock;
+
+    public QueueAttempts Attempts => attempts;
 
     public WorkerCredit Credit { get; } = new(options);
 
@@ -43,10 +37,12 @@ internal sealed class WorkerState(
 
     public List<WorkCall> Streams { get; } = [];
 
-    /// <summary>The worker's monotonic time.</summary>
-    public TimeSpan Now => calls.Options.TimeProvider.GetElapsedTime(_origin);
+    public TimeSpan Now => pool.Now;
 
-    private bool TakesRecords => !stopping.IsCancellationRequested && !options.IsPaused;
+    public bool HasUnstarted => _unstarted.Count > 0;
+
+    /// <summary>When the latest call began; null before the first.</summary>
+    public TimeSpan? LastCallAt { get; private set; }
 
     public void OnDelivery(WorkCall stream, LockedRecords delivery)
     {
@@ -65,12 +61,12 @@ internal sealed class WorkerState(
 
                 delivery.ArrivedAt = Now;
                 _unstarted.Add(delivery);
-                if (_isStopped)
+                if (_isStopped || _isStarved)
                 {
                     _unstarted.GiveBack(delivery);
                 }
 
-                StartSlot(isInReceiveLoop: true);
+                pool.StartSlot(isInReceiveLoop: true);
             }
 
             Flush();
@@ -105,7 +101,7 @@ internal sealed class WorkerState(
     public void Flush()
     {
         _finishedSinceFlush = 0;
-        if (TakesRecords)
+        if (pool.StartsCalls && !_isStarved)
         {
             Credit.Distribute(_unstarted.Count + _running, _unstarted.Bytes + _waitingBytes);
         }
@@ -137,36 +133,17 @@ internal sealed class WorkerState(
         delivery.IsLost = true;
         int records = delivery.Count - delivery.Started;
         _unstarted.GiveBack(delivery);
-        foreach (CallSlot slot in _slots)
-        {
-            if (slot.Delivery == delivery)
-            {
-                records++;
-                slot.Abort();
-            }
-        }
-
+        records += pool.AbortCallsOf(delivery);
         if (records > 0)
         {
             LogEvents.QueueLocksLost(calls.Log, queue, delivery.Partition.Id, records);
         }
     }
 
-    /// <summary>Checks the times of calls, locks and credit. Called under the lock.</summary>
+    /// <summary>Checks the times of locks and credit. Called under the lock.</summary>
     public void OnTick(TimeSpan now)
     {
-        foreach (CallSlot slot in _slots)
-        {
-            if (slot is { Delivery: { } delivery, IsWaiting: false }
-                && !slot.Current.IsTimedOut
-                && now - slot.StartedAt >= options.AttemptTimeout)
-            {
-                LogEvents.QueueAttemptTimedOut(calls.Log, queue, delivery.Partition.Id, slot.Current.Offset, options.AttemptTimeout);
-                slot.TimeOut();
-            }
-        }
-
-        if (_unstarted.TryPeek(out LockedRecords? oldest) && now - oldest.ArrivedAt > WaitMax)
+        if (FindLongWaiting(now) is not null)
         {
             Credit.ResetWindow();
             _unstarted.TrimTo(Math.Max(Credit.WindowMin + Streams.Count - _running, 0));
@@ -187,13 +164,27 @@ internal sealed class WorkerState(
         Credit.OnTick(_unstarted.Count + _running);
         if (options.IsPaused)
         {
-            Credit.RevokeAll();
-            _unstarted.TrimTo(0);
+            GiveBackUnstarted();
         }
-        else if (TakesRecords)
-        {
-            StartSlot(isInReceiveLoop: false); // after a pause that was shorter than a tick
-        }
+    }
+
+    /// <summary>Returns the delivery of the oldest unstarted record if that has waited too long. Called under the lock.</summary>
+    public LockedRecords? FindLongWaiting(TimeSpan now) =>
+        _unstarted.TryPeek(out LockedRecords? oldest) && now - oldest.ArrivedAt > WaitMax ? oldest : null;
+
+    /// <summary>Gives back the unstarted records, and takes no more until <see cref="Resume"/>. Called under the lock.</summary>
+    public void Starve()
+    {
+        _isStarved = true;
+        Credit.ResetWindow();
+        GiveBackUnstarted();
+        Flush();
+    }
+
+    public void Resume()
+    {
+        _isStarved = false;
+        Flush();
     }
 
     /// <summary>Gives back all unstarted records, also those in flight. Completes when no call is running.</summary>
@@ -202,8 +193,7 @@ internal sealed class WorkerState(
         lock (Lock)
         {
             _isStopped = true;
-            Credit.RevokeAll();
-            _unstarted.TrimTo(0);
+            GiveBackUnstarted();
             foreach (WorkerPartition partition in Partitions.Values)
             {
                 partition.GiveBackOthers();
@@ -211,17 +201,6 @@ internal sealed class WorkerState(
 
             Flush();
             return _drained.Task;
-        }
-    }
-
-    public void AbortCalls()
-    {
-        lock (Lock)
-        {
-            foreach (var slot in _slots.FindAll(static slot => slot.Delivery is not null))
-            {
-                slot.Abort();
-            }
         }
     }
 
@@ -241,106 +220,54 @@ internal sealed class WorkerState(
         }
     }
 
-    /// <summary>Starts one more slot. That starts the next one, so short calls do not wake more threads than they can use.</summary>
-    private void StartSlot(bool isInReceiveLoop)
+    /// <summary>Gives a slot the oldest record whose lock is valid, and which has not expired. Called under the lock.</summary>
+    public bool TryBegin(CallSlot slot, TimeSpan now)
     {
-        if (_isSlotStarting || _unstarted.Count == 0 || _slots.Count - _idleSlots.Count - _waiting == options.Concurrency)
+        while (_unstarted.TryPeek(out LockedRecords? delivery))
         {
-            return;
-        }
-
-        if (!_idleSlots.TryPop(out CallSlot? slot))
-        {
-            _slots.Add(slot = new CallSlot());
-        }
-
-        _isSlotStarting = true;
-        _ = RunSlotAsync(slot, isInReceiveLoop);
-    }
-
-    private async Task RunSlotAsync(CallSlot slot, bool isInReceiveLoop)
-    {
-        if (isInReceiveLoop)
-        {
-            await DeferredContinuation.Yield();
-        }
-        else
-        {
-            // The pool's global queue, so that work which is waiting there goes first.
-            await Task.Yield();
-        }
-
-        Action<CallSlot> onWaiting = OnWaiting;
-        for (Disposition? result = null; MoveNext(slot, result);)
-        {
-            try
+            if (now >= delivery.ValidUntil)
             {
-                result = await attempts.RunAsync(slot, onWaiting).ConfigureAwait(false);
-            }
-            catch (Exception e)
-            {
-                // The application's IsRetriable has thrown.
-                result = Disposition.GiveBack;
-                fail(e);
-            }
-        }
-    }
-
-    /// <summary>Lets another slot run in the place of one that keeps its record and lock until its call's records are written.</summary>
-    private void OnWaiting(CallSlot slot)
-    {
-        TimeSpan now = Now;
-        lock (Lock)
-        {
-            slot.IsWaiting = true;
-            _waiting++;
-            _waitingBytes += slot.RecordBytes;
-            Credit.OnCallEnded(now - slot.StartedAt);
-            if (TakesRecords)
-            {
-                StartSlot(isInReceiveLoop: false);
-            }
-        }
-    }
-
-    /// <summary>Settles a slot's record, if it has one, and gives it the next. Returns false if the slot is idle now.</summary>
-    private bool MoveNext(CallSlot slot, Disposition? result)
-    {
-        TimeSpan now = Now;
-        lock (Lock)
-        {
-            bool isUrgent = result is not null && Finish(slot, result, now - slot.StartedAt);
-            _isSlotStarting &= result is not null;
-
-            // After a long call the thread goes back to the pool, so that a handler that computes does not hold up streams and timers.
-            bool hasNext = !isUrgent && TryBegin(slot, now);
-            if (!hasNext)
-            {
-                _idleSlots.Push(slot);
-            }
-
-            if (isUrgent || 4 * _finishedSinceFlush >= Credit.Window || (!hasNext && (_finishedSinceFlush > 0 || _running == 0)))
-            {
+                Lose(delivery);
                 Flush();
+                continue;
             }
 
-            if (TakesRecords)
+            int index = _unstarted.Take(delivery);
+            if (delivery.HasExpired(index, now))
             {
-                StartSlot(isInReceiveLoop: false);
+                // The broker makes it a dead letter in place of delivering it again.
+                Settle(delivery, index, Disposition.GiveBack);
+                continue;
             }
 
-            return hasNext;
+            slot.Begin(this, delivery, index, now);
+            _running++;
+            LastCallAt = now;
+            return true;
         }
+
+        return false;
     }
 
-    /// <summary>Returns true if the settlement should be sent at once, and the slot should become idle.</summary>
-    private bool Finish(CallSlot slot, Disposition result, TimeSpan duration)
+    /// <summary>Called under the lock, when a call has returned before the records that it has enqueued are written.</summary>
+    public void OnWaiting(CallSlot slot, TimeSpan duration)
     {
-        bool isUrgent = slot.IsWaiting || duration >= ShortCall || slot.Current.Attempt > 1;
+        _waitingBytes += slot.RecordBytes;
+        Credit.OnCallEnded(duration);
+    }
+
+    /// <summary>Cancels a call that has run for the attempt timeout. Called under the lock.</summary>
+    public void TimeOut(CallSlot slot)
+    {
+        LogEvents.QueueAttemptTimedOut(calls.Log, queue, slot.Delivery!.Partition.Id, slot.Current.Offset, options.AttemptTimeout);
+        slot.TimeOut();
+    }
+
+    /// <summary>Settles a slot's record. Called under the lock.</summary>
+    public void Finish(CallSlot slot, Disposition result, TimeSpan duration)
+    {
         if (slot.IsWaiting)
         {
-            slot.IsWaiting = false;
-            _waiting--;
             _waitingBytes -= slot.RecordBytes;
         }
         else
@@ -348,27 +275,29 @@ internal sealed class WorkerState(
             Credit.OnCallEnded(duration);
         }
 
-        slot.Delivery!.Partition.Settle(slot.Delivery, slot.Index, result);
+        Settle(slot.Delivery!, slot.Index, result);
         slot.Delivery = null;
         _running--;
-        _finishedSinceFlush++;
-        return isUrgent;
     }
 
-    private bool TryBegin(CallSlot slot, TimeSpan now)
+    /// <summary>Sends the settlements of finished records, unless a few can wait for the next call's. Called under the lock.</summary>
+    public void FlushFinished(bool hasNextCall)
     {
-        while (TakesRecords && _unstarted.TryPeek(out LockedRecords? delivery))
+        if (hasNextCall ? 4 * _finishedSinceFlush >= Credit.Window : _finishedSinceFlush > 0)
         {
-            if (now < delivery.ValidUntil)
-            {
-                slot.Begin(delivery, _unstarted.Take(delivery), now);
-                _running++;
-                return true;
-            }
-
-            Lose(delivery);
+            Flush();
         }
+    }
 
-        return false;
+    private void Settle(LockedRecords delivery, int index, Disposition disposition)
+    {
+        delivery.Partition.Settle(delivery, index, disposition);
+        _finishedSinceFlush++;
+    }
+
+    private void GiveBackUnstarted()
+    {
+        Credit.RevokeAll();
+        _unstarted.TrimTo(0);
     }
 }

@@ -44,6 +44,15 @@ public sealed class HttpJobTests(ServerFixture fixture) : HttpScenario(fixture)
         (await Http.PostAsync("queues/missing/jobs")).Fails(404, "UNKNOWN_QUEUE");
     }
 
+    [Fact]
+    public async Task No_job_is_taken_from_a_queue_whose_dead_letter_topic_is_unset()
+    {
+        string topic = await TopicAsync();
+        await Client.Queues.CreateAsync(topic, [topic]);
+        await Client.Queues.UpdateAsync(topic, new() { Unset = [QueueSetting.DeadLetterTopic] });
+        (await Http.PostAsync($"queues/{topic}/jobs")).Fails(400, $"logbroker queue alter {topic} --dead-letter-topic {topic}.dead");
+    }
+
     /// <summary>A request waits for both topics at once, so it may be handed two jobs.</summary>
     [Fact]
     public async Task Jobs_that_no_client_has_seen_lose_no_attempt()

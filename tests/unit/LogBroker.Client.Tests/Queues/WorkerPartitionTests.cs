@@ -40,6 +40,18 @@ public sealed class WorkerPartitionTests
         Assert.Equal("Renew 0-1/1, and give back others", Take());
     }
 
+    [Fact]
+    public void A_record_expires_counted_from_its_delivery_also_after_a_renewal()
+    {
+        var head = new WorkDelivery { LockedAtMs = 1_000, ExpiresInMs = { 0, 500 } };
+        head.Ranges.Add(new WorkDelivery.Types.Range { Last = 1 });
+        var delivery = new LockedRecords(_partition, new WorkMessage(new WorkResponse { Delivery = head }, default, []));
+        delivery.LockedAt += TimeSpan.FromMilliseconds(400);
+        Assert.False(delivery.HasExpired(0, TimeSpan.FromDays(1)));
+        Assert.False(delivery.HasExpired(1, TimeSpan.FromMilliseconds(1_499)));
+        Assert.True(delivery.HasExpired(1, TimeSpan.FromMilliseconds(1_500)));
+    }
+
     private LockedRecords Deliver(long last, int attempt, long generation = 1)
     {
         var head = new WorkDelivery { Generation = generation };
