@@ -41,17 +41,38 @@ internal static class QueuesApi
         return await call.Client.Queues.UpdateAsync(call.Required("queue"), update, validateOnly: false, call.Cancellation);
     }
 
-    /// <summary>The first dead letters that have not been redriven.</summary>
+    /// <summary>The first dead letters that have not been redriven, and how many of a deleted queue of this name come before.</summary>
     public static async Task<object> DeadLettersAsync(ApiCall call)
     {
         QueueDefinition queue = await call.Client.Queues.GetAsync(call.Required("queue"), call.Cancellation);
         var rows = new RecordRows(call);
-        var letters = queue.DeadLetterTopic is null ? [] : await call.Client.Queues.ReadDeadLettersAsync(queue.Name, call.Cancellation)
-            .Take(LettersMax + 1)
-            .Select(async (QueueDeadLetter dead, CancellationToken _) =>
-                new { Record = await rows.OfAsync(dead.Record), Origin = dead.Letter with { Details = "" } })
-            .ToListAsync(call.Cancellation);
-        return new { Topic = queue.DeadLetterTopic, Letters = letters.Take(LettersMax), HasMore = letters.Count > LettersMax };
+        List<object> letters = [];
+        long ofEarlierQueues = 0;
+        IAsyncEnumerable<QueueDeadLetter> pending = queue.DeadLetterTopic is null
+            ? AsyncEnumerable.Empty<QueueDeadLetter>()
+            : call.Client.Queues.ReadDeadLettersAsync(queue.Name, includeEarlierQueues: true, call.Cancellation);
+        await foreach (QueueDeadLetter dead in pending)
+        {
+            if (dead.IsOfEarlierQueue)
+            {
+                ofEarlierQueues++;
+                continue;
+            }
+
+            letters.Add(new { Record = await rows.OfAsync(dead.Record), Origin = dead.Letter with { Details = "" } });
+            if (letters.Count > LettersMax)
+            {
+                break;
+            }
+        }
+
+        return new
+        {
+            Topic = queue.DeadLetterTopic,
+            Letters = letters.Take(LettersMax),
+            HasMore = letters.Count > LettersMax,
+            OfEarlierQueues = ofEarlierQueues,
+        };
     }
 
     /// <summary>Redrives one dead letter, named by its place in the dead-letter topic, or all.</summary>

@@ -23,6 +23,7 @@ internal static class RecordApi
             record.Key,
             record.Value,
             Headers = letter is null ? record.Headers : DeadLetter.OriginalHeaders(record.Headers),
+            HeadersOfCopy = letter is null ? null : DeadLetter.HeadersOfCopy(record.Headers),
             DecodedKey = Decoded.Of(shown.KeyDecoding),
             DecodedValue = rows.Failure is { } failure ? new Decoded(null, null, failure) : Decoded.Of(shown.ValueDecoding),
             DeadLetter = letter is null ? null : new { Origin = letter, letter.HasRecord },

@@ -89,7 +89,7 @@ internal static class DeadLettersApi
         return new { };
     }
 
-    /// <summary>Writes a dead letter to its original topic, without the headers that dead-lettering has added.</summary>
+    /// <summary>Writes a dead letter to its original topic, with headers that let queues deliver it.</summary>
     public static async Task<object> CopyAsync(ApiCall call)
     {
         ConsumedRecord dead = await SingleRecord.ReadAsync(call);
@@ -99,7 +99,7 @@ internal static class DeadLettersApi
         return await SingleRecord.WriteAsync(call, origin.Topic, new ProducerRecord(dead.Key, dead.Value)
         {
             Partition = (uint)origin.Partition < partitions ? origin.Partition : null,
-            Headers = [.. DeadLetter.OriginalHeaders(dead.Headers)],
+            Headers = DeadLetter.HeadersOfCopy(dead.Headers),
         });
     }
 }

@@ -36,16 +36,22 @@ internal static class PurgeApi
                 ErrorCode.UnknownTopicOrPartition, $"topic {call.Topic} was deleted and created again since the plan; make a new plan");
     }
 
-    public static async Task<object> PlanQueueAsync(ApiCall call)
-    {
-        string queue = call.Required("queue");
-        await call.Client.Queues.ResetAsync(queue, Position.End, validateOnly: true, cancellationToken: call.Cancellation);
-        return (await call.Client.Queues.DescribeAsync(queue, call.Cancellation)).Partitions
-            .Select(p => new { p.Topic, p.Partition, p.Counts?.Unfinished });
-    }
+    public static Task<object> PlanQueueAsync(ApiCall call) => ResetToEndAsync(call, validateOnly: true);
 
-    public static async Task<object> PurgeQueueAsync(ApiCall call) =>
-        await call.Client.Queues.ResetAsync(call.Required("queue"), Position.End, cancellationToken: call.Cancellation);
+    public static Task<object> PurgeQueueAsync(ApiCall call) => ResetToEndAsync(call, validateOnly: false);
+
+    /// <summary>For a queue that reads committed records, a partition ends at its oldest open transaction, so the rest is left.</summary>
+    private static async Task<object> ResetToEndAsync(ApiCall call, bool validateOnly)
+    {
+        QueueDescription before = await call.Client.Queues.DescribeAsync(call.Required("queue"), call.Cancellation);
+        IReadOnlyList<QueueStartOffset> starts = await call.Client.Queues.ResetAsync(
+            before.Name, Position.End, validateOnly: validateOnly, cancellationToken: call.Cancellation);
+        return from partition in before.Partitions
+               join start in starts on (partition.Topic, partition.Partition) equals (start.Topic, start.Partition)
+               let left = Math.Max(partition.End - start.Offset, 0)
+               let skipped = partition.Counts is { } counts ? Math.Max(counts.Unfinished - left, 0) : default(long?)
+               select new { partition.Topic, partition.Partition, Skipped = skipped, Left = left };
+    }
 
     private sealed record Planned(string TopicId, Dictionary<int, long> Before);
 }

@@ -70,6 +70,7 @@ internal sealed class ProduceCommand
     private readonly CsvInputOptions _csv = new();
     private readonly FollowOptions _follow = new();
     private readonly ScheduleOptions _schedule = new();
+    private readonly ExpiryOption _expiry = new();
     private readonly SchemaOptions _schemas = new();
 
     /// <summary><c>--rate</c>.</summary>
@@ -112,7 +113,7 @@ internal sealed class ProduceCommand
             Details = Help,
             Run = it.RunAsync,
         };
-        foreach (Option option in (Option[])[.. it._schemas.All, .. it._schedule.All, .. it._csv.All, .. it._follow.All])
+        foreach (Option option in (Option[])[.. it._schemas.All, .. it._schedule.All, it._expiry.Ttl, .. it._csv.All, .. it._follow.All])
         {
             command.Options.Add(option);
         }
@@ -139,8 +140,9 @@ internal sealed class ProduceCommand
         string topic = arguments.GetRequiredValue(_topic);
         Func<Stream, IRecordSource> unscheduled = Reader(context, template);
         Func<IRecordSource, IRecordSource> schedule = await _schedule.ReadAsync(context, topic, ct);
+        Func<IRecordSource, IRecordSource> expire = await _expiry.ReadAsync(context, topic, ct);
         Func<IRecordSource, IRecordSource> encode = await _schemas.ReadAsync(context, ct);
-        Func<Stream, IRecordSource> read = input => schedule(encode(unscheduled(input)));
+        Func<Stream, IRecordSource> read = input => expire(schedule(encode(unscheduled(input))));
         if (_follow.Plan(arguments, topic, arguments.GetValue(_file), arguments.GetValue(_skip)) is { } plan)
         {
             using var followed = new FollowedSource(context, plan with { IsText = arguments.GetValue(_input) != "bytes" }, read);

@@ -84,6 +84,11 @@ internal static class QueueChangeCommands
                 context.Info(applies
                     ? $"reset {HumanSize.Counted(starts.Count, "partition")} of queue {queue.Name}"
                     : "nothing was changed; add --apply to do it");
+                if (position == Position.End)
+                {
+                    WarnOfOpenTransactions(context, chosen, starts);
+                }
+
                 return ExitCode.Ok;
             },
         };
@@ -226,6 +231,22 @@ internal static class QueueChangeCommands
         }
 
         return gaps;
+    }
+
+    /// <summary>For a queue that reads committed records, a partition ends at its oldest open transaction.</summary>
+    private static void WarnOfOpenTransactions(
+        CommandContext context, QueuePartitionDescription[] before, IReadOnlyList<QueueStartOffset> starts)
+    {
+        Dictionary<(string, int), long> ends = before.ToDictionary(p => (p.Topic, p.Partition), p => p.End);
+        foreach (QueueStartOffset start in starts)
+        {
+            long left = ends.GetValueOrDefault((start.Topic, start.Partition)) - start.Offset;
+            if (left > 0)
+            {
+                context.Info($"warning: this leaves up to {HumanSize.Counted(left, "record")} in {start.Topic}/{start.Partition}, because "
+                    + $"a transaction is open at offset {start.Offset}; repeat it when that has ended (see: logbroker transaction list)");
+            }
+        }
     }
 
     private static OutputRecord ResetLine(QueuePartitionDescription before, QueueStartOffset after, IReadOnlyList<OffsetGap> gaps)

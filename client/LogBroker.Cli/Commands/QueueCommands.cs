@@ -18,6 +18,7 @@ internal static class QueueCommands
         QueueChangeCommands.Alter(),
         Peek(),
         QueueWorkCommand.Create(),
+        QueueCancelCommand.Create(),
         QueueRedriveCommand.Create(),
         QueueChangeCommands.Reset(),
         QueueChangeCommands.Delete(),
@@ -86,10 +87,11 @@ internal static class QueueCommands
         Option<bool> dead = Options.Switch("--dead", null, "Show the dead letters that are not redriven yet, and why they failed.");
         Option<long?> count = Options.Number("--count", "-n", "N", "Show at most this many. Default: 20.", 1, 10_000);
         Option<bool> decode = DecodeOption.Create();
+        Option<bool> includeEarlier = EarlierLetters.CreateOption();
         return new CliCommand("peek", "Show unfinished records or dead letters, without taking them.")
         {
             Arguments = { args.Queue },
-            Options = { dead, count, args.Topic, args.Partitions, decode },
+            Options = { dead, includeEarlier, count, args.Topic, args.Partitions, decode },
             Examples =
             [
                 ("queue peek mail", "the oldest unfinished records, with state, failures and due time"),
@@ -97,18 +99,21 @@ internal static class QueueCommands
             ],
             Run = async (context, ct) =>
             {
+                bool isDead = context.Arguments.GetValue(dead);
+                Options.RejectIfGiven(context.Arguments, isDead ? [] : [includeEarlier], "needs --dead");
                 await using LogBrokerClient client = context.CreateClient();
                 QueueDescription queue = await client.Queues.DescribeAsync(args.NameIn(context), ct);
-                bool isDead = context.Arguments.GetValue(dead);
+                var earlier = new EarlierLetters(context, includeEarlier);
                 int max = (int)(context.Arguments.GetValue(count) ?? 20);
                 QueuePartitionDescription[] chosen = isDead ? [] : await AwaitLeadersAsync(context, client, args, queue, ct);
                 var peek = new QueuePeek(client, queue.Definition, context.Host.Time, DecodeOption.Read(context, decode));
                 IAsyncEnumerable<OutputRecord> all = isDead
-                    ? client.Queues.ReadDeadLettersAsync(queue.Name, ct).Where(args.ChooseDeadLetters(context, queue)).Select(peek.OfAsync)
+                    ? earlier.ReadAsync(client, queue.Name, args.ChooseDeadLetters(context, queue), ct).Select(peek.OfAsync)
                     : chosen.Where(p => p.Counts?.Unfinished > 0).ToAsyncEnumerable().SelectMany(p => peek.ReadAsync(p, max, ct));
                 OutputRecord[] shown = await all.Take(max).ToArrayAsync(ct);
                 context.List(isDead ? "deadLetters" : "entries", shown, $"found no {(isDead ? "dead letters" : "unfinished records")}");
                 context.Host.Stdout.Flush();
+                earlier.ReportSkipped();
                 if (shown.Length == max && context.Arguments.GetValue(count) is null)
                 {
                     context.Info($"these are the first {max}; --count shows more");

@@ -14,13 +14,18 @@ internal sealed class QueueRedriveCommand
     private readonly Option<bool> _copy = Options.Switch(
         "--copy", null, "If an original is no longer in the log, produce its dead letter to the topic. All readers see that copy.");
 
+    private readonly Option<bool> _includeEarlier = EarlierLetters.CreateOption();
+
     public static CliCommand Create()
     {
         var it = new QueueRedriveCommand();
         return new CliCommand("redrive", "Deliver a queue's dead records again, with fresh attempts.")
         {
             Arguments = { it._args.Queue },
-            Options = { it._copy, it._count, it._args.Topic, it._args.Partitions, it._offset, it._change.Yes, it._change.DryRun },
+            Options =
+            {
+                it._copy, it._count, it._args.Topic, it._args.Partitions, it._offset, it._includeEarlier, it._change.Yes, it._change.DryRun,
+            },
             Examples =
             [
                 ("queue redrive mail", "counts the dead letters, and prompts"),
@@ -46,8 +51,10 @@ internal sealed class QueueRedriveCommand
         }
 
         bool IsChosen(QueueDeadLetter dead) => isInPartitions(dead) && (offset is null || dead.Letter.Offset == offset);
-        long count = await client.Queues.ReadDeadLettersAsync(queue.Name, ct).Where(IsChosen)
+        var earlier = new EarlierLetters(context, _includeEarlier);
+        long count = await earlier.ReadAsync(client, queue.Name, IsChosen, ct)
             .Take(int.CreateSaturating(arguments.GetValue(_count) ?? int.MaxValue)).LongCountAsync(ct);
+        earlier.ReportSkipped();
         string what = $"{HumanSize.Counted(count, "dead letter")} of queue {queue.Name}";
         if (count == 0 && offset is not null)
         {
@@ -59,16 +66,22 @@ internal sealed class QueueRedriveCommand
         if (count == 0 || arguments.GetValue(_change.DryRun))
         {
             string message = count == 0 ? "no dead letters to redrive" : $"would redrive {what}; nothing was changed (dry run)";
-            context.ReportResult(RecordOf(count, new RedriveResult(0, 0, 0, 0)), message);
+            context.ReportResult(RecordOf(count, new RedriveResult(0, 0, 0, 0) { OfEarlierQueues = earlier.Skipped }), message);
             return ExitCode.Ok;
         }
 
         await context.ConfirmAsync(arguments.GetValue(_change.Yes), $"redrive {what}?", ct);
         long left = count;
-        var options = new RedriveOptions { Copy = arguments.GetValue(_copy), Filter = dead => IsChosen(dead) && left-- > 0 };
+        var options = new RedriveOptions
+        {
+            Copy = arguments.GetValue(_copy),
+            IncludeEarlierQueues = earlier.AreIncluded,
+            Filter = dead => IsChosen(dead) && left-- > 0,
+        };
         await using CancellationTokenRegistration notice =
             ct.Register(() => context.Info("interrupted: the same command continues, and may redrive some records again"));
-        return Report(context, count, await client.Queues.RedriveAsync(queue.Name, options, ct), options.Copy);
+        RedriveResult result = await client.Queues.RedriveAsync(queue.Name, options, ct);
+        return Report(context, count, result with { OfEarlierQueues = earlier.Skipped }, options.Copy);
     }
 
     private static ExitCode Report(CommandContext context, long count, RedriveResult result, bool copies)
@@ -104,5 +117,6 @@ internal sealed class QueueRedriveCommand
         { "copied", result.Copied },
         { "notFinished", result.NotFinished },
         { "gone", result.Gone },
+        { "ofEarlierQueues", result.OfEarlierQueues },
     };
 }

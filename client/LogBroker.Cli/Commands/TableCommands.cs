@@ -24,7 +24,7 @@ internal static class TableCommands
     private static Option<bool> Hex() => Options.Switch(
         "--hex", null, "Keys are given in hexadecimal, the way binary keys are shown: 0xff006b.");
 
-    private static ReadOnlyMemory<byte> ParseKey(string key, bool isHex)
+    public static ReadOnlyMemory<byte> ParseKey(string key, bool isHex)
     {
         try
         {

@@ -9,6 +9,7 @@ internal sealed class QueuePeek(LogBrokerClient client, QueueDefinition queue, T
 {
     /// <summary>Records this close together are fetched in one read.</summary>
     private const int ReadSpanMax = 1_000;
+    private const int EntriesPerRequestMax = 10_000;
 
     private readonly ReadOptions _read = new()
     {
@@ -36,8 +37,7 @@ internal sealed class QueuePeek(LogBrokerClient client, QueueDefinition queue, T
     public async IAsyncEnumerable<OutputRecord> ReadAsync(
         QueuePartitionDescription partition, int count, [EnumeratorCancellation] CancellationToken ct)
     {
-        IReadOnlyList<QueueEntry> entries =
-            await client.Queues.ListEntriesAsync(queue.Name, partition.Topic, partition.Partition, 0, count, ct);
+        (List<QueueEntry> entries, HashSet<long> cancelled) = await ListAsync(partition, count, ct);
         foreach (IGrouping<long, QueueEntry> near in entries.GroupBy(entry => entry.Offset / ReadSpanMax))
         {
             Dictionary<long, QueueEntry> byOffset = near.ToDictionary(entry => entry.Offset);
@@ -52,10 +52,15 @@ internal sealed class QueuePeek(LogBrokerClient client, QueueDefinition queue, T
 
         // The queue examines records only while a worker wants some, so the rest has no state yet.
         long next = Math.Max(partition.Cursor, entries.Count == 0 ? 0 : entries[^1].Offset + 1);
-        if (next < partition.End)
+        if (entries.Count < count && next < partition.End)
         {
             await foreach (ConsumedRecord record in Read(next, Position.End, _read with { Filter = queue.Filter }))
             {
+                if (cancelled.Contains(record.Offset))
+                {
+                    continue;
+                }
+
                 DateTimeOffset? due = DueAt(record);
                 QueueRecordState state = due is null ? QueueRecordState.Ready : QueueRecordState.Scheduled;
                 yield return await OfAsync(record, new QueueEntry(record.Offset, state, 0, due, ""), ct);
@@ -64,6 +69,28 @@ internal sealed class QueuePeek(LogBrokerClient client, QueueDefinition queue, T
 
         IAsyncEnumerable<ConsumedRecord> Read(long from, Position until, ReadOptions options) =>
             client.ReadAsync(partition.Topic, Position.At(from), until, [partition.Partition], options, ct);
+    }
+
+    /// <summary>Lists up to <paramref name="count"/> unfinished entries. If they are fewer, it has seen all cancelled offsets.</summary>
+    private async Task<(List<QueueEntry> Unfinished, HashSet<long> Cancelled)> ListAsync(
+        QueuePartitionDescription partition, int count, CancellationToken ct)
+    {
+        List<QueueEntry> unfinished = [];
+        HashSet<long> cancelled = [];
+        long from = 0;
+        for (int pageSize = count; ; pageSize = EntriesPerRequestMax)
+        {
+            IReadOnlyList<QueueEntry> page = await client.Queues.ListEntriesAsync(
+                queue.Name, partition.Topic, partition.Partition, withCancelled: true, from, pageSize, ct);
+            cancelled.UnionWith(page.Where(entry => entry.State == QueueRecordState.Cancelled).Select(entry => entry.Offset));
+            unfinished.AddRange(page.Where(entry => entry.State != QueueRecordState.Cancelled).Take(count - unfinished.Count));
+            if (page.Count < pageSize || unfinished.Count == count)
+            {
+                return (unfinished, cancelled);
+            }
+
+            from = page[^1].Offset + 1;
+        }
     }
 
     /// <summary>The record's scheduled time, if the queue obeys it and it lies ahead.</summary>

@@ -49,11 +49,14 @@ internal static class QueueRecords
     }
 
     /// <summary>A fingerprint for <c>--watch</c>. It omits ages, which always change.</summary>
-    public static string Fingerprint(QueueDescription queue) => string.Join('\n', queue.Workers) + string.Join(
-        '\n', queue.Partitions.Select(p => p with { Counts = p.Counts is null ? null : p.Counts with { OldestReadyAge = default } }));
+    public static string Fingerprint(QueueDescription queue) =>
+        string.Join('\n', queue.Workers) + string.Join('\n', queue.Partitions.Select(p => p with { Counts = WithoutAges(p.Counts) }));
 
     /// <summary>Spells a state or a reason as the metrics do: <c>no_worker</c>.</summary>
     public static string Word(Enum value) => JsonNamingPolicy.SnakeCaseLower.ConvertName(value.ToString());
+
+    private static QueueRecordCounts? WithoutAges(QueueRecordCounts? counts) =>
+        counts is null ? null : counts with { OldestReadyAge = default, OldestUnfinishedAge = default };
 
     private static IEnumerable<QueuePartitionDescription> Blocked(QueueDescription queue) =>
         queue.Partitions.Where(p => p.BlockedBy != QueueBlockReason.None);
@@ -105,18 +108,27 @@ internal static class QueueRecords
     {
         Add("unfinished", counts?.Unfinished, inTable: true);
         Add("ready", counts?.Ready, inTable: true);
+        Add("unexamined", counts?.Unexamined, showsAll && counts?.Unexamined > 0, "of the ready ones; the filter may drop them");
         Add("held", counts?.Held, inTable: true);
         Add("waiting", counts?.Waiting, inTable: true);
         Add("blockedByKey", counts?.BlockedByKey, showsAll);
         Add("deadLettering", counts?.DeadLettering, showsAll && counts?.DeadLettering > 0);
         Add("accepted", counts?.Accepted, showsAll);
         Add("dead", counts?.Dead, inTable: true);
-        Add("expired", counts?.Expired, showsAll && counts?.Expired > 0);
+        Add("cancelled", counts?.Cancelled, showsAll && counts?.Cancelled > 0);
+        Add("expired", counts?.Expired, showsAll && counts?.Expired > 0, "deleted from the log before they were finished");
         Add("filtered", counts?.Filtered, showsAll && counts?.Filtered > 0);
         Add("invalidSchedules", counts?.InvalidSchedules, showsAll && counts?.InvalidSchedules > 0);
-        TimeSpan? age = counts?.OldestReadyAge;
-        record.Add("oldestReadyAgeMs", (long?)age?.TotalMilliseconds, HumanSize.Duration(age ?? default), showsAll && age > TimeSpan.Zero);
+        AddAge("oldestReadyAgeMs", counts?.OldestReadyAge);
+        AddAge("oldestUnfinishedAgeMs", counts?.OldestUnfinishedAge);
 
-        void Add(string name, long? count, bool inTable) => record.Add(name, count, count is { } n ? HumanSize.Count(n) : "?", inTable);
+        void AddAge(string name, TimeSpan? age) =>
+            record.Add(name, (long?)age?.TotalMilliseconds, HumanSize.Duration(age ?? default), showsAll && age > TimeSpan.Zero);
+
+        void Add(string name, long? count, bool inTable, string? meaning = null)
+        {
+            string number = count is { } n ? HumanSize.Count(n) : "?";
+            record.Add(name, count, meaning is null ? number : $"{number} ({meaning})", inTable);
+        }
     }
 }

@@ -13,8 +13,8 @@ namespace LogBroker.Client;
 /// <param name="Offset">The original offset.</param>
 /// <param name="Timestamp">The original timestamp.</param>
 /// <param name="Group">The group or queue whose handler gave up.</param>
-/// <param name="Attempts">How often the handler was called; 0 when the record could not be deserialized.</param>
-/// <param name="ErrorType">The full name of the type of the last exception.</param>
+/// <param name="Attempts">How often the handler was called; 0 when the record could not be deserialized, or was never delivered.</param>
+/// <param name="ErrorType">The full name of the type of the last exception, or a queue's own reason, such as <c>Expired</c>.</param>
 /// <param name="Reason">The exception's message, truncated to 1,000 characters.</param>
 /// <param name="Details">The full exception, with inner exceptions and stack traces, truncated to 8,000 characters.</param>
 public sealed record DeadLetter(
@@ -42,6 +42,9 @@ public sealed record DeadLetter(
 
     /// <summary>The id of the original topic, if a queue wrote it.</summary>
     internal string? TopicId { get; init; }
+
+    /// <summary>The id of the queue that wrote it, if that has one.</summary>
+    internal string? QueueId { get; init; }
 
     /// <summary>False for a gap, and if a queue wrote it without the value of the original record.</summary>
     internal bool HasRecord { get; init; } = true;
@@ -72,6 +75,7 @@ public sealed record DeadLetter(
                     Attempts = attempts,
                     Queue = Text("queue") is { Length: > 0 } queue ? queue : null,
                     TopicId = Text("topic-id") is { Length: > 0 } id ? id : null,
+                    QueueId = headers.GetText(QueueIdHeader.Key) is { Length: > 0 } queueId ? queueId : null,
                     HasRecord = !headers.Any(static h => h.Key == Prefix + "omitted"),
                 }
                 : null;
@@ -132,6 +136,16 @@ public sealed record DeadLetter(
     /// <summary>Leaves out the headers that dead-lettering has added.</summary>
     internal static IEnumerable<RecordHeader> OriginalHeaders(IReadOnlyList<RecordHeader> headers) => headers.Where(
         static h => !h.Key.StartsWith(Prefix, StringComparison.Ordinal) && !h.Key.StartsWith(KafkaPrefix, StringComparison.Ordinal));
+
+    /// <summary>The headers of a dead letter that is written back to its topic. They keep no queue from delivering it.</summary>
+    internal static RecordHeader[] HeadersOfCopy(IReadOnlyList<RecordHeader> headers) =>
+    [
+        .. OriginalHeaders(headers).Where(static h => !CanPreventDelivery(h)),
+        new RecordHeader(ExpiresAtHeader.Key, Encoding.ASCII.GetBytes(ExpiresAtHeader.Never)),
+    ];
+
+    private static bool CanPreventDelivery(RecordHeader header) => header.Key == ExpiresAtHeader.Key
+        || (header.Key == DeliverAtHeader.Key && !DeliverAtHeader.TryParse(header.Value.GetValueOrDefault().Span, out _));
 
     private static RecordHeader Header(string name, string text) => new(Prefix + name, Encoding.UTF8.GetBytes(text));
 

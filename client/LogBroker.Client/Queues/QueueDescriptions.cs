@@ -1,3 +1,5 @@
+using LogBroker.Protocol;
+
 namespace LogBroker.Client;
 
 /// <summary>The topics and settings of a queue.</summary>
@@ -14,6 +16,16 @@ public sealed record QueueDefinition(string Name, IReadOnlyList<string> Topics, 
 
     /// <summary>The effective value of a setting; null for an unknown key.</summary>
     public string? ValueOf(string key) => Settings.FirstOrDefault(setting => setting.Key == key)?.Value;
+
+    internal void RequireTopic(string topic)
+    {
+        if (!Topics.Contains(topic))
+        {
+            throw new LogBrokerException(
+                ErrorCode.UnknownQueue,
+                $"queue {ShownValue.Of(Name)} does not read topic {ShownValue.Of(topic)}; it reads: {string.Join(", ", Topics)}");
+        }
+    }
 }
 
 /// <summary>One setting of a queue. The constants are the most used keys; docs/guides/queues.md lists all.</summary>
@@ -40,6 +52,12 @@ public sealed record QueueSetting(string Key, string Value, bool IsDefault)
     /// <summary>The limit of that doubling.</summary>
     public const string BackoffMaxMs = "queue.backoff.max.ms";
 
+    /// <summary><c>true</c> obeys <see cref="ProducerRecord.ExpiresAt"/>.</summary>
+    public const string Expiry = NewQueueSettings.ExpiryKey;
+
+    /// <summary>The time after which a job expires, counted from when it is due; -1 for none.</summary>
+    public const string TtlMs = NewQueueSettings.TtlKey;
+
     /// <summary>The dead-letter topic; empty to drop dead records.</summary>
     public const string DeadLetterTopic = "errors.deadletterqueue.topic.name";
 }
@@ -57,7 +75,7 @@ public sealed record QueueDescription(
     /// <summary>True if every partition has reported its counts.</summary>
     public bool IsComplete => Partitions.All(static p => p.Counts is not null);
 
-    /// <summary>The sums over the partitions that have reported their counts, and the highest age.</summary>
+    /// <summary>The sums over the partitions that have reported their counts, and the highest ages.</summary>
     public QueueRecordCounts Total =>
         Partitions.Aggregate(new QueueRecordCounts(), static (sum, p) => p.Counts is null ? sum : sum.Plus(p.Counts));
 }
@@ -90,6 +108,9 @@ public sealed record QueueRecordCounts
     /// <summary>Records that a worker could get now, and all that the queue has not examined yet.</summary>
     public long Ready { get; init; }
 
+    /// <summary>The part of <see cref="Ready"/> that the queue's filter has not examined yet, and may drop; 0 without a filter.</summary>
+    public long Unexamined { get; init; }
+
     /// <summary>Records that are locked by a worker.</summary>
     public long Held { get; init; }
 
@@ -108,34 +129,46 @@ public sealed record QueueRecordCounts
     /// <summary>Total of accepted records.</summary>
     public long Accepted { get; init; }
 
-    /// <summary>Total of records that were rejected or ran out of attempts. A redrive does not lower it.</summary>
+    /// <summary>Total of records that were rejected, ran out of attempts or expired. A redrive does not lower it.</summary>
     public long Dead { get; init; }
 
-    /// <summary>Total of records that were deleted from the log before they were finished.</summary>
+    /// <summary>Total of cancelled records.</summary>
+    public long Cancelled { get; init; }
+
+    /// <summary>
+    /// Total of records that retention has deleted from the log before they were finished. Jobs that have passed their
+    /// <see cref="ProducerRecord.ExpiresAt"/> count as <see cref="Dead"/>, not here.
+    /// </summary>
     public long Expired { get; init; }
 
     /// <summary>Total of records that were finished without a delivery, because they did not match the filter.</summary>
     public long Filtered { get; init; }
 
-    /// <summary>Total of records with an unreadable <c>deliver-at</c> header.</summary>
+    /// <summary>Total of records that became dead letters because of an unreadable <c>deliver-at</c> header.</summary>
     public long InvalidSchedules { get; init; }
 
     /// <summary>How long the next ready record has been due; zero without one.</summary>
     public TimeSpan OldestReadyAge { get; init; }
 
+    /// <summary>How long ago the oldest unfinished record was appended; zero without one.</summary>
+    public TimeSpan OldestUnfinishedAge { get; init; }
+
     internal QueueRecordCounts Plus(QueueRecordCounts other) => new()
     {
         Ready = Ready + other.Ready,
+        Unexamined = Unexamined + other.Unexamined,
         Held = Held + other.Held,
         Waiting = Waiting + other.Waiting,
         BlockedByKey = BlockedByKey + other.BlockedByKey,
         DeadLettering = DeadLettering + other.DeadLettering,
         Accepted = Accepted + other.Accepted,
         Dead = Dead + other.Dead,
+        Cancelled = Cancelled + other.Cancelled,
         Expired = Expired + other.Expired,
         Filtered = Filtered + other.Filtered,
         InvalidSchedules = InvalidSchedules + other.InvalidSchedules,
         OldestReadyAge = OldestReadyAge > other.OldestReadyAge ? OldestReadyAge : other.OldestReadyAge,
+        OldestUnfinishedAge = OldestUnfinishedAge > other.OldestUnfinishedAge ? OldestUnfinishedAge : other.OldestUnfinishedAge,
     };
 }
 
@@ -201,6 +234,9 @@ public enum QueueRecordState
 
     /// <summary>Its dead letter is not written yet.</summary>
     DeadLettering = 6,
+
+    /// <summary>It was cancelled. Listed only on request.</summary>
+    Cancelled = 7,
 }
 
 /// <summary>The offset at which a queue restarts in a partition.</summary>

@@ -22,15 +22,18 @@ internal static class QueueResponses
         p.Counts is not { } c ? null : new QueueRecordCounts
         {
             Ready = c.Ready,
+            Unexamined = c.Unexamined,
             Held = c.Held,
             Waiting = c.Waiting,
             BlockedByKey = c.BlockedByKey,
             DeadLettering = c.DeadLettering,
             Accepted = c.Accepted,
             Dead = c.Dead,
+            Cancelled = c.Cancelled,
             Expired = c.Expired,
             Filtered = c.Filtered,
             InvalidSchedules = c.InvalidSchedules,
             OldestReadyAge = RecordTime.Of(c.OldestReadyAgeMs) - DateTimeOffset.UnixEpoch,
+            OldestUnfinishedAge = RecordTime.Of(c.OldestUnfinishedAgeMs) - DateTimeOffset.UnixEpoch,
         });
 }

@@ -9,7 +9,7 @@ namespace LogBroker.Client;
 /// Creates, describes and changes work queues; from <see cref="LogBrokerClient.Queues"/>. Every change is durable when its task completes.
 /// Thread-safe. All methods throw <see cref="LogBrokerException"/>, with <see cref="ErrorCode.UnknownQueue"/> for a missing queue.
 /// </summary>
-public sealed class QueuesAdmin
+public sealed partial class QueuesAdmin
 {
     private readonly LogBrokerClient _client;
 
@@ -120,8 +120,18 @@ public sealed class QueuesAdmin
     /// Lists up to 10,000 unfinished records of a partition in order of offset, without acquiring them. Records from
     /// <see cref="QueuePartitionDescription.Cursor"/> on are not listed.
     /// </summary>
+    public Task<IReadOnlyList<QueueEntry>> ListEntriesAsync(
+        string queue, string topic, int partition, long fromOffset = 0, int entriesMax = 100,
+        CancellationToken cancellationToken = default) =>
+        ListEntriesAsync(queue, topic, partition, withCancelled: false, fromOffset, entriesMax, cancellationToken);
+
+    /// <summary>
+    /// Like the other overload, but can add the cancelled records from <see cref="QueuePartitionDescription.Start"/> on, also those after
+    /// the cursor.
+    /// </summary>
     public async Task<IReadOnlyList<QueueEntry>> ListEntriesAsync(
-        string queue, string topic, int partition, long fromOffset = 0, int entriesMax = 100, CancellationToken cancellationToken = default)
+        string queue, string topic, int partition, bool withCancelled, long fromOffset = 0, int entriesMax = 100,
+        CancellationToken cancellationToken = default)
     {
         var request = new ListEntriesRequest
         {
@@ -130,14 +140,24 @@ public sealed class QueuesAdmin
             Partition = partition,
             FromOffset = fromOffset,
             MaxEntries = entriesMax,
+            WithCancelled = withCancelled,
         };
         var response = await CallAsync(QueueMethods.ListEntries, request, isRead: true, cancellationToken).ConfigureAwait(false);
         return [.. response.Entries.Select(QueueResponses.EntryOf)];
     }
 
-    /// <summary>Reads the queue's dead letters that have not been redriven, oldest first in each partition. Changes nothing.</summary>
+    /// <summary>
+    /// Reads the queue's dead letters that have not been redriven, oldest first in each partition. It skips those of a deleted queue that
+    /// had the same name. Changes nothing.
+    /// </summary>
     public IAsyncEnumerable<QueueDeadLetter> ReadDeadLettersAsync(string queue, CancellationToken cancellationToken = default) =>
-        PendingDeadLetters.ReadAllAsync(_client, Check.Queue(queue), cancellationToken);
+        ReadDeadLettersAsync(queue, includeEarlierQueues: false, cancellationToken);
+
+    /// <summary>Like the other overload, but can include the letters that are <see cref="QueueDeadLetter.IsOfEarlierQueue"/>.</summary>
+    public IAsyncEnumerable<QueueDeadLetter> ReadDeadLettersAsync(
+        string queue, bool includeEarlierQueues, CancellationToken cancellationToken = default) =>
+        PendingDeadLetters.ReadAllAsync(_client, Check.Queue(queue), cancellationToken)
+            .Where(dead => includeEarlierQueues || !dead.IsOfEarlierQueue);
 
     /// <summary>
     /// Makes the records of the queue's dead letters ready again, with no failed attempts. Other readers of the topic see nothing. The

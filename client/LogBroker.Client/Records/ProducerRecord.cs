@@ -55,7 +55,7 @@ public readonly record struct ProducerRecord
     public IReadOnlyList<RecordHeader>? Headers
     {
         get => _headers;
-        init => _headers = _headers is ScheduledHeaders scheduled ? new ScheduledHeaders(value, scheduled.At) : value;
+        init => _headers = _headers is JobTimeHeaders times ? JobTimeHeaders.Of(value, times.DeliverAt, times.ExpiresAt) : value;
     }
 
     /// <summary>
@@ -64,16 +64,36 @@ public readonly record struct ProducerRecord
     /// </summary>
     public DateTimeOffset? DeliverAt
     {
-        get => (_headers as ScheduledHeaders)?.At;
+        get => (_headers as JobTimeHeaders)?.DeliverAt;
         init
         {
-            if (value is { } at)
+            if (value is not null)
             {
-                _headers = new ScheduledHeaders(_headers, at);
+                _headers = JobTimeHeaders.Of(_headers, value, expiresAt: null);
             }
-            else if (_headers is ScheduledHeaders)
+            else if (_headers is JobTimeHeaders { DeliverAt: not null } times)
             {
-                _headers = ScheduledHeaders.Unscheduled(_headers);
+                _headers = times.WithoutDeliverAt();
+            }
+        }
+    }
+
+    /// <summary>
+    /// The time from which queues make the record a dead letter in place of delivering it; null for none. It adds <c>expires-at</c> to the
+    /// <see cref="Headers"/>. A queue obeys it if it has the setting <see cref="QueueSetting.Expiry"/>. Other readers still get the record.
+    /// </summary>
+    public DateTimeOffset? ExpiresAt
+    {
+        get => (_headers as JobTimeHeaders)?.ExpiresAt;
+        init
+        {
+            if (value is not null)
+            {
+                _headers = JobTimeHeaders.Of(_headers, deliverAt: null, value);
+            }
+            else if (_headers is JobTimeHeaders { ExpiresAt: not null } times)
+            {
+                _headers = times.WithoutExpiresAt();
             }
         }
     }

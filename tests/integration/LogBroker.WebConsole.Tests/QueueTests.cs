@@ -90,6 +90,7 @@ public sealed class QueueTests(Chromium browser, Shop shop)
         await tab.Link("refunding").ClickAsync();
         await tab.SeesAsync("Delivers only records that match header.type = refund");
         await tab.SeesAsync("Filtered out0");
+        await tab.SeesAsync("Not examined yet1");
 
         await tab.Button("Change filter…").ClickAsync();
         var field = tab.Page.Locator("dialog input[name=filter]");
@@ -109,6 +110,35 @@ public sealed class QueueTests(Chromium browser, Shop shop)
         await Expect(tab.Page.GetByText("Delivers only records")).ToHaveCountAsync(0);
         Assert.Null((await shop.Client.Queues.GetAsync("refunding", Cancellation)).Filter);
         await shop.Client.Queues.DeleteAsync("refunding", cancellationToken: Cancellation);
+    }
+
+    [HeavyFact]
+    public async Task A_queue_shows_what_was_cancelled_what_an_earlier_queue_has_left_and_what_a_purge_leaves()
+    {
+        string site = await shop.SiteAsync();
+        await Shop.WriteAsync(shop.Client, "notes", 1, [new ProducerRecord("late"u8.ToArray()) { ExpiresAt = DateTimeOffset.UnixEpoch }]);
+        await CreateAsync("noting", "notes", QueueSetting.Attempts, "1");
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        Task worker = shop.Client.HandleQueueAsync<string?, string>("noting", (_, _) => Task.CompletedTask, cancellationToken: stop.Token);
+        await Wait.UntilAsync(async () => await shop.Client.Queues.ReadDeadLettersAsync("noting", Cancellation).AnyAsync(Cancellation));
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => worker);
+        await shop.Client.Queues.DeleteAsync("noting", cancellationToken: Cancellation);
+        await CreateAsync("noting", "notes", QueueSetting.Attempts, "1");
+        await shop.Client.Queues.CancelOffsetsAsync("noting", [new JobOffset("notes", 0, 0)], Cancellation);
+        await using TransactionalProducer producer = shop.Client.CreateTransactionalProducer("noting");
+        await using Transaction open = await producer.BeginAsync(Cancellation);
+        await open.EnqueueAsync("notes", new ProducerRecord("open"u8.ToArray()), Cancellation);
+        await open.FlushAsync(Cancellation);
+
+        await using Tab tab = await browser.OpenAsync(site, "/console/queue?name=noting");
+        await tab.SeesAsync("Cancelled1");
+        await tab.SeesAsync("Skipped 1 dead letter of a deleted queue that had the same name");
+        await tab.Button("Purge…").ClickAsync();
+        await tab.SeesAsync("An open transaction keeps up to 1 record of notes/0 in the queue");
+        await tab.Button("Purge").ClickAsync();
+        await tab.SeesAsync("Purged noting in part");
+        await shop.Client.Queues.DeleteAsync("noting", cancellationToken: Cancellation);
     }
 
     private Task<QueueDefinition> CreateAsync(string queue, string topic, string key, string value) =>

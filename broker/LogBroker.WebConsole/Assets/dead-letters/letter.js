@@ -26,7 +26,7 @@ function copy(place, origin) {
         content: [
             notice('warn', h('strong', `Every group and queue that reads ${origin.topic} will get it, `),
                 'also those that have already handled the original.'),
-            h('p', 'The copy is a new record with the same key, value and headers. The dead letter stays pending. ',
+            h('p', 'The copy is a new record with the same key, value and headers, and never expires. The dead letter stays pending. ',
                 origin.queue ? 'A redrive reaches only its own queue.' : 'A replay reaches only its own group.'),
         ],
         verb: 'Copy for all readers',

@@ -22,9 +22,12 @@ export function redrive(queue, letter, changed) {
         verb: 'Redrive',
         async act(values) {
             const body = { only: letter && letter.place, copy: 'copy' in values };
-            const { redriven, copied, notFinished, gone } = await ask('POST redrive', { queue }, { body });
+            const { redriven, copied, notFinished, gone, ofEarlierQueues } = await ask('POST redrive', { queue }, { body });
             if (changed) await changed();
-            if (letter && redriven + copied + notFinished + gone === 0) throw new Error('This dead letter was already redriven.');
+            if (letter && redriven + copied + notFinished + gone === 0) {
+                const orEarlier = ', or belongs to a deleted queue that had the same name (logbroker queue redrive --include-earlier)';
+                throw new Error(`This dead letter was already redriven${ofEarlierQueues ? orEarlier : ''}.`);
+            }
             const done = `Redrove ${counted(redriven + copied, 'record')}`;
             if (!gone && !notFinished) return done;
             throw new Error(`${done}. Not redriven: ${count(gone)} no longer in the log, ${count(notFinished)} still in the queue.`);

@@ -4,6 +4,7 @@ import { letterTable, placeOf } from '../dead-letters/letter-table.js';
 import { redrive } from '../dead-letters/redrive.js';
 import { ask, topicAddress } from '../shared/api.js';
 import { h } from '../shared/dom.js';
+import { counted } from '../shared/format.js';
 import { refreshed } from '../shared/widgets.js';
 
 /**
@@ -25,6 +26,12 @@ export function deadLetters(queue, signal, changed) {
             onclick: () => redrive(queue, { place: placeOf(topic, one), origin: one.origin }, reload),
         }, 'Redrive…'));
     }
-    const list = refreshed(signal, () => ask('GET dead-letters', { queue }, { signal }), draw);
+
+    /** @param {import('../dead-letters/letter-table.js').Letters & { ofEarlierQueues: number }} found */
+    const drawWithSkipped = found => [draw(found), found.ofEarlierQueues > 0 && h('p',
+        `Skipped ${counted(found.ofEarlierQueues, 'dead letter')} of a deleted queue that had the same name. To get them, add `,
+        h('code', '--include-earlier'), ' to ', h('code', 'logbroker queue peek --dead'),
+        ' or ', h('code', 'logbroker queue redrive'), '.')];
+    const list = refreshed(signal, () => ask('GET dead-letters', { queue }, { signal }), drawWithSkipped);
     return list;
 }

@@ -2,12 +2,24 @@
 import { ask } from '../shared/api.js';
 import { h } from '../shared/dom.js';
 import { count, counted } from '../shared/format.js';
-import { confirm, field, input, table } from '../shared/widgets.js';
+import { confirm, field, input, notice, table } from '../shared/widgets.js';
 
-/** @typedef {{ topic: string, partition: number, unfinished: number | null }} Partition */
+/** @typedef {{ topic: string, partition: number, skipped: number | null, left: number }} Partition */
 
 /** @type {import('../shared/list.js').Column<Partition>[]} */
-const columns = [['Partition', one => `${one.topic}/${one.partition}`, 'name'], ['Skipped', one => count(one.unfinished), 'number']];
+const columns = [['Partition', one => `${one.topic}/${one.partition}`, 'name'], ['Skipped', one => count(one.skipped), 'number']];
+
+/**
+ * Says which records a purge leaves; empty if there are none.
+ * @param {Partition[]} partitions
+ */
+function leftText(partitions) {
+    const blocked = partitions.filter(one => one.left > 0);
+    if (!blocked.length) return '';
+    const records = counted(blocked.reduce((sum, one) => sum + one.left, 0), 'record');
+    const places = blocked.length === 1 ? `${blocked[0].topic}/${blocked[0].partition}` : counted(blocked.length, 'partition');
+    return `An open transaction keeps up to ${records} of ${places} in the queue. Purge again when it has ended.`;
+}
 
 /**
  * @param {string} queue
@@ -45,20 +57,22 @@ export function purgeButton(queue, changed) {
     async function load() {
         /** @type {Partition[]} */
         const partitions = await ask('GET queue-purge', { queue });
-        const total = partitions.reduce((sum, one) => sum + (one.unfinished || 0), 0);
-        const atLeast = partitions.some(one => one.unfinished === null) ? 'at least ' : '';
+        const total = partitions.reduce((sum, one) => sum + (one.skipped || 0), 0);
+        const atLeast = partitions.some(one => one.skipped === null) ? 'at least ' : '';
         return {
             title: `Skip ${atLeast}${counted(total, 'unfinished record')} of ${queue}?`,
             content: [
                 table('The plan', columns, partitions),
+                leftText(partitions) && notice('warn', leftText(partitions)),
                 h('p', 'The queue also skips scheduled records, and those that arrive until you confirm. It forgets ',
                     'its locks, attempts and totals. The records stay in their topics, and other queues and groups still get them.'),
             ],
             verb: 'Purge',
             isDangerous: true,
             async act() {
-                await ask('POST queue-purge', { queue });
+                const left = leftText(await ask('POST queue-purge', { queue }));
                 await changed();
+                if (left) throw new Error(`Purged ${queue} in part. ${left}`);
                 return `Purged ${queue}`;
             },
         };

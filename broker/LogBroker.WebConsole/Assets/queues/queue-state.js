@@ -2,8 +2,8 @@
 import { badge } from '../shared/widgets.js';
 
 /** @typedef {'ready' | 'held' | 'waiting' | 'blockedByKey' | 'deadLettering'} State */
-/** @typedef {'accepted' | 'dead' | 'expired' | 'filtered' | 'invalidSchedules'} Total */
-/** @typedef {Record<State | Total | 'unfinished' | 'oldestReadyAge', number>} Counts */
+/** @typedef {'accepted' | 'dead' | 'cancelled' | 'expired' | 'filtered' | 'invalidSchedules'} Total */
+/** @typedef {Record<State | Total | 'unfinished' | 'unexamined' | 'oldestReadyAge', number>} Counts */
 
 /** @type {[State, string][]} */
 export const states = [

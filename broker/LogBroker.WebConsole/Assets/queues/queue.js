@@ -80,11 +80,13 @@ function summary({ definition, partitions, total, isComplete }, lag) {
                 h('small', 'With the topic setting retention.queues=wait, retention waits for the queue.')),
             total.invalidSchedules > 0 && notice('warn',
                 h('strong', `${counted(total.invalidSchedules, 'record')} with an unreadable deliver-at header`),
-                h('small', 'Such a record is due at once. The header must hold milliseconds or seconds since 1970, as text.'))),
+                h('small', 'Such a record is a dead letter. Write milliseconds since 1970, or ISO 8601 with an offset.'))),
         definition.filter && h('p', 'Delivers only records that match ', h('code', visible(definition.filter))),
         stats(['Unfinished', sum(total.unfinished)], ['Oldest ready', duration(total.oldestReadyAge)],
             ['Accepted', sum(total.accepted)], ['Dead', sum(total.dead)],
-            ...(definition.filter || total.filtered > 0 ? [['Filtered out', sum(total.filtered)]] : [])),
+            ...(total.cancelled > 0 ? [['Cancelled', sum(total.cancelled)]] : []),
+            ...(definition.filter || total.filtered > 0 ? [['Filtered out', sum(total.filtered)]] : []),
+            ...(definition.filter ? [['Not examined yet', sum(total.unexamined)]] : [])),
     ];
 }
 

@@ -113,7 +113,7 @@ export function produceView({ topic, query, signal, summary, describe }) {
         ask('GET record', { topic, partition: query.get('partition'), offset: query.get('offset') }, { signal }).then(record => {
             if (record.key !== null) key.write(fromBase64(record.key), keyType);
             value.write(fromBase64(record.value));
-            for (const copied of record.headers) {
+            for (const copied of record.headersOfCopy || record.headers) {
                 const header = addHeader();
                 header.name.value = copied.key;
                 header.value.write(fromBase64(copied.value));

@@ -73,8 +73,12 @@ internal sealed class PendingDeadLetters(
         {
             if (!progress.Covers(record.Offset) && DeadLetter.From(record.Headers) is { } letter && letter.Queue == queue.Name)
             {
-                yield return new QueueDeadLetter(record.Copy(), letter);
+                yield return new QueueDeadLetter(record.Copy(), letter) { IsOfEarlierQueue = IsOfEarlierQueue(letter) };
             }
         }
     }
+
+    /// <summary>Letters and queues of version 0.6.0 have no id. Such a letter stays the queue's, so that none is lost.</summary>
+    private bool IsOfEarlierQueue(DeadLetter letter) =>
+        letter.QueueId is not null && queue.ValueOf(NewQueueSettings.IdKey) is { Length: > 0 } id && letter.QueueId != id;
 }

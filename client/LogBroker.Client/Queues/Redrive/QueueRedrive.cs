@@ -49,7 +49,10 @@ internal sealed class QueueRedrive(LogBrokerClient client, QueueDefinition queue
 
     private async Task RunStepAsync(List<QueueDeadLetter> letters, RedriveProgress progress)
     {
-        QueueDeadLetter[] chosen = [.. letters.Where(options.Filter ?? (static _ => true))];
+        // Skipped letters still pass through the progress, or a range of it would cover them.
+        QueueDeadLetter[] own = [.. letters.Where(letter => options.IncludeEarlierQueues || !letter.IsOfEarlierQueue)];
+        _result = _result with { OfEarlierQueues = _result.OfEarlierQueues + letters.Count - own.Length };
+        QueueDeadLetter[] chosen = [.. own.Where(options.Filter ?? (static _ => true))];
         HashSet<long> done = [];
         try
         {
@@ -119,12 +122,12 @@ internal sealed class QueueRedrive(LogBrokerClient client, QueueDefinition queue
             await CopyAsync(copies, exists ? origin.Partition : null, done).ConfigureAwait(false);
         }
 
-        _result = new RedriveResult(
-            _result.Redriven + by[RedriveStatus.Redriven].Count(),
-            _result.Copied + copies.Length,
-            _result.NotFinished + by[RedriveStatus.NotFinished].Count(),
-            _result.Gone + gone.Length - copies.Length)
+        _result = _result with
         {
+            Redriven = _result.Redriven + by[RedriveStatus.Redriven].Count(),
+            Copied = _result.Copied + copies.Length,
+            NotFinished = _result.NotFinished + by[RedriveStatus.NotFinished].Count(),
+            Gone = _result.Gone + gone.Length - copies.Length,
             GoneFromCompactedTopics = _result.GoneFromCompactedTopics + (isCompacted ? gone.Length : 0),
         };
     }
@@ -172,7 +175,7 @@ internal sealed class QueueRedrive(LogBrokerClient client, QueueDefinition queue
         await using Producer producer = client.CreateProducer(DeadLetterWriter.Options);
         Task[] writes = Array.ConvertAll(letters, dead =>
         {
-            RecordHeader[] headers = [.. DeadLetter.OriginalHeaders(dead.Record.Headers)];
+            RecordHeader[] headers = DeadLetter.HeadersOfCopy(dead.Record.Headers);
             var copy = new ProducerRecord(dead.Record.Key, dead.Record.Value) { Partition = partition, Headers = headers };
             return (Task)producer.ProduceAsync(dead.Letter.Topic, copy, cancellation).AsTask();
         });

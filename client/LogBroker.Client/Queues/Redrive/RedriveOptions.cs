@@ -3,7 +3,11 @@ namespace LogBroker.Client;
 /// <summary>A dead letter of a queue.</summary>
 /// <param name="Record">The record in the dead-letter topic. It owns its memory.</param>
 /// <param name="Letter">The position of the original record, and why it failed.</param>
-public sealed record QueueDeadLetter(ConsumedRecord Record, DeadLetter Letter);
+public sealed record QueueDeadLetter(ConsumedRecord Record, DeadLetter Letter)
+{
+    /// <summary>True if a queue of the same name wrote it, which has been deleted since.</summary>
+    public bool IsOfEarlierQueue { get; init; }
+}
 
 /// <summary>The options of <see cref="QueuesAdmin.RedriveAsync"/>.</summary>
 public sealed record RedriveOptions
@@ -13,10 +17,16 @@ public sealed record RedriveOptions
 
     /// <summary>
     /// True writes a dead letter back to its topic as a new record if the original is no longer in the log. Every reader of the topic sees
-    /// that copy. Nothing is copied to a compacted topic, where it could replace a newer value or a deletion.
+    /// that copy, and it never expires. Nothing is copied to a compacted topic, where it could replace a newer value or a deletion.
     /// Default false: the dead letter is counted in <see cref="RedriveResult.Gone"/>.
     /// </summary>
     public bool Copy { get; init; }
+
+    /// <summary>
+    /// True also redrives the dead letters of a deleted queue that had the same name. Default false: they are counted in
+    /// <see cref="RedriveResult.OfEarlierQueues"/>.
+    /// </summary>
+    public bool IncludeEarlierQueues { get; init; }
 }
 
 /// <summary>The result of a redrive. The dead letters of the last two counts stay for a later one.</summary>
@@ -28,6 +38,9 @@ public sealed record RedriveResult(long Redriven, long Copied, long NotFinished,
 {
     /// <summary>The part of <see cref="Gone"/> that <see cref="RedriveOptions.Copy"/> skips, because its topic is compacted.</summary>
     public long GoneFromCompactedTopics { get; init; }
+
+    /// <summary>Dead letters that were skipped for want of <see cref="RedriveOptions.IncludeEarlierQueues"/>.</summary>
+    public long OfEarlierQueues { get; init; }
 }
 
 /// <summary>The result of redriving one record. The numeric values are those of the gRPC API.</summary>

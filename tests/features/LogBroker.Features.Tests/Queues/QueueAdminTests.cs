@@ -86,7 +86,7 @@ public sealed class QueueAdminTests(HandlerBroker broker)
         Assert.Empty(await PendingAsync(queue));
         ConsumedRecord copy = (await broker.ReadAsync(queue))[^1];
         Assert.Equal("a0"u8, copy.Value!.Value.Span);
-        Assert.Empty(copy.Headers);
+        Assert.Equal([ExpiresAtHeader.Key], copy.Headers.Select(header => header.Key));
     }
 
     [Theory]

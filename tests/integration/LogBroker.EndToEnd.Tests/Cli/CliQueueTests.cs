@@ -64,7 +64,7 @@ public sealed class CliQueueTests(CliBroker broker) : IClassFixture<CliBroker>
     }
 
     [Fact]
-    public async Task A_due_time_may_have_a_fraction_or_be_in_seconds_and_a_delay_is_counted_as_invalid()
+    public async Task A_due_time_may_have_a_fraction_or_be_in_seconds_and_a_delay_is_a_dead_letter()
     {
         CliQueue queue = await CliQueue.With(broker, "");
         foreach (string due in new[] { "4102444799999.25", "4102444800", "4.1024448E12", "60000" })
@@ -76,8 +76,11 @@ public sealed class CliQueueTests(CliBroker broker) : IClassFixture<CliBroker>
         string[] scheduled = ["4102444799999.25 scheduled 0", "4102444800 scheduled 0", "4.1024448E12 scheduled 0"];
         string[] all = await queue.Peek();
         Assert.Equal([.. scheduled, "60000 ready 0"], all);
-        (await queue.Run("work", "-n", "1", "--", "grep", "-qx", "60000")).MustSucceed();
+        await queue.Produce("now");
+        (await queue.Run("work", "-n", "1", "--", "grep", "-qx", "now")).MustSucceed();
         await queue.Until("invalidSchedules", 1);
+        await queue.Until("unfinished", 3);
+        Assert.Equal("InvalidHeader", Assert.Single(await queue.DeadLetters()).GetProperty("errorType").GetString());
         Assert.Equal(scheduled, await queue.Peek());
         Assert.All(
             (await queue.Json("peek")).GetProperty("entries").EnumerateArray(),

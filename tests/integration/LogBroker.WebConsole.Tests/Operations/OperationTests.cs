@@ -184,7 +184,7 @@ public sealed class OperationTests(Chromium browser, SecuredCluster cluster)
             "Every group and queue that reads orders will get it", "Copy for all readers", "Write", null);
         ConsumedRecord copy =
             await cluster.Admin.ReadAsync("orders", Position.At(10), Position.End, [1]).Select(r => r.Copy()).SingleAsync();
-        Assert.Equal(["source"], copy.Headers.Select(header => header.Key));
+        Assert.Equal(["source", "expires-at"], copy.Headers.Select(header => header.Key));
 
         await admin.Page.RouteAsync(
             "**/group-dead-letters?*",

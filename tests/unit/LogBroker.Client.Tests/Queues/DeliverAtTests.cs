@@ -22,6 +22,21 @@ public sealed class DeliverAtTests
     public void A_time_of_1972_is_not_sent_as_a_number_that_counts_as_seconds() =>
         Assert.Equal("deliver-at=0", TextOf(new ProducerRecord { DeliverAt = DateTimeOffset.UnixEpoch.AddYears(2) }));
 
+    [Fact]
+    public void The_two_times_are_set_and_removed_independently()
+    {
+        var at = DateTimeOffset.FromUnixTimeMilliseconds(1_800_000_000_000);
+        RecordHeader[] own = [new("deliver-at", "0"u8.ToArray()), new("expires-at", "never"u8.ToArray())];
+        var expiring = new ProducerRecord { ExpiresAt = at.AddSeconds(1), Headers = own };
+        Assert.Equal("deliver-at=0 expires-at=1800000001000", TextOf(expiring with { DeliverAt = null }));
+
+        ProducerRecord both = (expiring with { DeliverAt = at }).Copy();
+        Assert.Equal((at, at.AddSeconds(1)), (both.DeliverAt, both.ExpiresAt));
+        Assert.Equal("deliver-at=1800000000000 expires-at=1800000001000", TextOf(both));
+        Assert.Equal("deliver-at=1800000000000", TextOf(both with { ExpiresAt = null }));
+        Assert.Equal("expires-at=1800000001000", TextOf(both with { DeliverAt = null }));
+    }
+
     private static string TextOf(ProducerRecord record) =>
         string.Join(' ', record.Headers!.Select(h => $"{h.Key}={Encoding.UTF8.GetString(h.Value!.Value.Span)}"));
 }
