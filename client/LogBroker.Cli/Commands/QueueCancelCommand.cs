@@ -9,6 +9,7 @@ internal sealed class QueueCancelCommand
 {
     private readonly QueueArguments _args = new();
     private readonly ChangeConfirmation _change = new();
+    private readonly Option<bool> _dryRun = Options.Switch("--dry-run", null, "List the jobs, but cancel none.");
     private readonly Option<string[]> _offsets = Options.Repeatable("--offset", null, "N", "The jobs at these offsets: 7, 7,9 or 7-20.");
     private readonly Option<string?> _key = Options.Text("--key", "-k", "TEXT", "The unfinished jobs with this key. Searches the backlog.");
     private readonly Option<bool> _hex = Options.Switch("--hex", null, "The key is given in hexadecimal, such as 0xff006b.");
@@ -23,7 +24,7 @@ internal sealed class QueueCancelCommand
             Arguments = { it._args.Queue },
             Options =
             {
-                it._key, it._hex, it._offsets, it._receipts, it._args.Topic, it._args.Partitions, it._change.Yes, it._change.DryRun,
+                it._key, it._hex, it._offsets, it._receipts, it._args.Topic, it._args.Partitions, it._change.Yes, it._dryRun,
             },
             Examples =
             [
@@ -52,7 +53,7 @@ internal sealed class QueueCancelCommand
         }
 
         string what = $"{HumanSize.Counted(jobs.Length, "job")} of queue {queue}";
-        if (arguments.GetValue(_change.DryRun))
+        if (arguments.GetValue(_dryRun))
         {
             context.Output.List("jobs", jobs.Select(job => LineOf(job.Topic, job.Partition, job.Offset)));
             context.Host.Stdout.Flush();

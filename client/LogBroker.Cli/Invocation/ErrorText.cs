@@ -150,6 +150,7 @@ internal static class ErrorText
         ErrorCode.NodeHasReplicas => "preview the moves with --move --dry-run",
         ErrorCode.OutcomeUnknown when context.IsClusterCommand && failure.Topic is null => "the command is safe to repeat",
         ErrorCode.UnknownQueue => null, // the broker's message names the command
+        ErrorCode.InvalidConfig when context.Arguments.CommandResult.Command.Name == "work" => null, // so does the worker's
         ErrorCode.OffsetOutOfRange when context.IsQueueCommand && failure is not RecordsDeletedException =>
             "--partition chooses partitions; --to start and --to end fit all",
         ErrorCode.UnknownUser => "see: logbroker user list",

@@ -17,7 +17,7 @@ internal sealed class QueueSettingOptions(string pairsName)
         (QueueSetting.BackoffMs, Options.Text("--backoff", null, Duration, "The wait before the second attempt. It then doubles.")),
         (QueueSetting.BackoffMaxMs, Options.Text("--backoff-max", null, Duration, "The limit of that doubling.")),
         (QueueSetting.LockMs, Options.Text("--lock", null, Duration, "How long an unreachable worker keeps its records.")),
-        (QueueSetting.TtlMs, Options.Text("--ttl", null, Duration, "Jobs expire this long after they are due; -1 for never.")),
+        (QueueSetting.TtlMs, Options.Text("--ttl", null, Duration, "Jobs expire this long after they are due, or: never.")),
         (QueueSetting.DeadLetterTopic, Options.Text("--dead-letter-topic", null, "TOPIC", "The dead-letter topic; '' drops dead records.")),
         (QueueSetting.Filter, FilterOption.Create("Deliver only records that match this query, as in search; '' delivers all.")),
     ];
@@ -42,6 +42,11 @@ internal sealed class QueueSettingOptions(string pairsName)
         foreach ((string key, Option<string?> option) in _named)
         {
             string? text = key == QueueSetting.Filter ? FilterOption.Read(arguments, option) : arguments.GetValue(option);
+            if (key == QueueSetting.TtlMs && text == "never")
+            {
+                text = "-1";
+            }
+
             bool isTime = option.HelpName == Duration && text is not (null or "0" or "-1");
             Add(settings, key, isTime ? OutputText.Plain((long)DurationText.Parse(text!, option.Name).TotalMilliseconds) : text, option);
         }

@@ -131,7 +131,7 @@ internal sealed class CallPool(TimeProvider clock, HandlerOptions options, Actio
 
     private void FindStarved(TimeSpan now)
     {
-        // The last time at which an earlier queue had a record for a call.
+        // The last time at which an earlier queue was seen to have work.
         TimeSpan? preferredAt = null;
         for (int i = 0; i < _queues.Length - _starved; i++)
         {
@@ -147,7 +147,7 @@ internal sealed class CallPool(TimeProvider clock, HandlerOptions options, Actio
                 return;
             }
 
-            TimeSpan? busyAt = queue.HasUnstarted ? now : queue.LastCallAt;
+            TimeSpan? busyAt = queue.HasUnstarted || queue.HasRunning ? now : queue.LastCallAt;
             if (preferredAt is null || busyAt > preferredAt)
             {
                 preferredAt = busyAt;

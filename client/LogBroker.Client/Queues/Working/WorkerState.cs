@@ -41,6 +41,8 @@ internal sealed class WorkerState(BrokerCalls calls, string queue, HandlerOption
 
     public bool HasUnstarted => _unstarted.Count > 0;
 
+    public bool HasRunning => _running > 0;
+
     /// <summary>When the latest call began; null before the first.</summary>
     public TimeSpan? LastCallAt { get; private set; }
 

@@ -76,7 +76,7 @@ public sealed class JobExpiryClientTests(HandlerBroker broker)
         string queue = await broker.TopicAsync(1);
         (await broker.CliAsync("queue", "create", queue, "--ttl", "5m")).MustSucceed();
         Assert.Equal("300000", (await Client.Queues.GetAsync(queue)).ValueOf(QueueSetting.TtlMs));
-        (await broker.CliAsync("queue", "alter", queue, "--ttl", "-1", "--yes")).MustSucceed();
+        (await broker.CliAsync("queue", "alter", queue, "--ttl", "never", "--yes")).MustSucceed();
         Assert.Equal("-1", (await Client.Queues.GetAsync(queue)).ValueOf(QueueSetting.TtlMs));
     }
 

@@ -37,9 +37,9 @@ public sealed class QueuePriorityTests(HandlerBroker broker)
         await using var worker = new SteppedWorker(Client, [new(urgent), new(bulk)], concurrency: 1);
         await Wait.UntilAsync(() => worker.Begun.Count == 1);
         await broker.WriteAsync(bulk, "a", "b");
-        await Client.UntilAsync(bulk, c => c.Held == 2);
-        await broker.WriteAsync(urgent, "more");
-        await Client.UntilAsync(bulk, c => c is { Held: 0, Ready: 2 });
+
+        // The cursor shows that the worker has asked for the jobs.
+        await Wait.UntilAsync(async () => (await Client.Queues.DescribeAsync(bulk)).Partitions is [{ Cursor: 2, Counts.Ready: 2 }]);
 
         await using (var other = new RunningHandler(broker.Server, bulk, RunningHandler.Succeed))
         {
@@ -49,8 +49,7 @@ public sealed class QueuePriorityTests(HandlerBroker broker)
 
         await broker.WriteAsync(bulk, "c");
         await worker.FinishOneAsync();
-        await worker.FinishOneAsync();
-        Assert.Equal([$"{urgent}:urgent/1", $"{urgent}:more/1", $"{bulk}:c/1"], worker.Begun);
+        Assert.Equal([$"{urgent}:urgent/1", $"{bulk}:c/1"], worker.Begun);
     }
 
     [Fact]
