@@ -78,9 +78,17 @@ internal sealed class DeadLetterBatch(PartitionReplica replica, string queue, Qu
     private static bool IsOwn(RecordHeader header) =>
         header.Key.StartsWith(Prefix, StringComparison.Ordinal) || header.Key.StartsWith(KafkaPrefix, StringComparison.Ordinal);
 
-    /// <summary>Renames the expiry time, so that the letter does not expire in a queue that reads the dead-letter topic.</summary>
-    private RecordHeader WithoutExpiry(RecordHeader header) =>
-        config.ObeysExpiry && header.Key == ExpiresAtHeader.Key ? new RecordHeader(Prefix + header.Key, header.Value) : header;
+    /// <summary>Renames a header for which a queue that reads the dead-letter topic would dead-letter the letter again.</summary>
+    private RecordHeader RenameIfFatal(RecordHeader header)
+    {
+        bool isFatal = header.Key switch
+        {
+            ExpiresAtHeader.Key => config.ObeysExpiry,
+            DeliverAtHeader.Key => config.Schedules && !DeliverAtHeader.TryParse(header.Value.GetValueOrDefault().Span, out _),
+            _ => false,
+        };
+        return isFatal ? new RecordHeader(Prefix + header.Key, header.Value) : header;
+    }
 
     /// <summary>Reads records until they fill a batch. Null stands for one that is deleted or unreadable.</summary>
     private async Task<Result<List<LogRecord?>>> ReadOriginals(DeadRecord[] records, int lettersMin)
@@ -143,7 +151,7 @@ internal sealed class DeadLetterBatch(PartitionReplica replica, string queue, Qu
         }
 
         LogRecord? copied = config.CopiesDeadRecords && content != Content.OnlyPosition ? original : null;
-        IEnumerable<RecordHeader> kept = copied?.Headers.Where(h => !IsOwn(h)).Select(WithoutExpiry) ?? [];
+        IEnumerable<RecordHeader> kept = copied?.Headers.Where(h => !IsOwn(h)).Select(RenameIfFatal) ?? [];
         RecordHeader[] headers = [.. kept.Take(Limits.HeadersPerRecordMax - own.Count), .. own];
         ReadOnlyMemory<byte>? key = copied?.Key;
         ReadOnlyMemory<byte>? value = (omitted is null ? copied : null)?.Value;

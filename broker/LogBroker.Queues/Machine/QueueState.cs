@@ -123,7 +123,7 @@ internal sealed class QueueState
     public (QueueHead Head, List<QueueStateItem> Items) TakeWrite()
     {
         List<QueueStateItem> items =
-            [.. Entries.TakeChanged().Select(ItemOf), .. _changedFailures.Select(ItemOfFailure), .. Cancelled.TakeChanged()];
+            [.. Cancelled.TakeChanged(), .. Entries.TakeChanged().Select(ItemOf), .. _changedFailures.Select(ItemOfFailure)];
         _changedFailures.Clear();
         _changedFailureBytes = 0;
         _isWriteRequested = false;

@@ -120,7 +120,7 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax, 
 
                     if (offset < Next && Matches(record))
                     {
-                        var scanned = new ScannedRecord(offset, key, 0, offset > first);
+                        var scanned = new ScannedRecord(offset, key, 0, offset > first) { Failure = FailureOfFilter() };
                         Add(needsTimes ? RecordTimes.AddTo(scanned, record, config) : scanned);
                     }
 
@@ -162,6 +162,11 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax, 
 
         return isMatch;
     }
+
+    /// <summary>Without a dead-letter topic, a record that the filter cannot decode is delivered (Q26).</summary>
+    private FailureReason? FailureOfFilter() => filter is { IsUndecided: true } && config.DeadLetterTopic.Length > 0
+        ? new FailureReason("Undecodable", $"the queue's filter needs a field, but {filter.DecodingProblem}", "")
+        : null;
 
     private void Add(ScannedRecord record)
     {

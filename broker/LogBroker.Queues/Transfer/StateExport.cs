@@ -7,17 +7,19 @@ namespace LogBroker.Queues;
 /// <summary>Describes a partition's state in parts, for a planned switch (Q31 in docs/internals/queues.md). Pure.</summary>
 internal static class StateExport
 {
+    /// <summary>Each may have 28 KB of text.</summary>
+    private const int FailuresMax = 100;
+
     /// <summary>The part that begins at an offset. Locks are left out, so a held record is ready.</summary>
     /// <param name="state">The state.</param>
     /// <param name="writer">The random id that the leader chose when it loaded the state.</param>
     /// <param name="from">The offset.</param>
     public static QueueStatePart PartOf(QueueState state, ulong writer, long from)
     {
-        int offsetsMax = state.Settings.ScanRecordsMax;
-        long[] entries = [.. state.Entries.OffsetsFrom(from).Take(offsetsMax + 1)];
-        long[] cancelled = [.. state.Cancelled.From(from).Take(offsetsMax + 1)];
-        long next = Math.Min(
-            entries.Length > offsetsMax ? entries[^1] : long.MaxValue, cancelled.Length > offsetsMax ? cancelled[^1] : long.MaxValue);
+        IEnumerable<long> entries = state.Entries.OffsetsFrom(from);
+        IEnumerable<long> cancelled = state.Cancelled.From(from);
+        long next = Math.Min(After(entries, state.Settings.ScanRecordsMax), After(cancelled, 8 * state.Settings.ScanRecordsMax));
+        next = Math.Min(next, After(state.DeadLettering.Keys.Where(offset => offset >= from), FailuresMax));
         QueueHead head = HeadOf(state);
         return new QueueStatePart
         {
@@ -29,6 +31,8 @@ internal static class StateExport
             Cancelled = { cancelled.TakeWhile(offset => offset < next) },
         };
     }
+
+    private static long After(IEnumerable<long> offsets, int count) => offsets.Skip(count).FirstOrDefault(long.MaxValue);
 
     /// <summary>Leaves out what names this cluster's epochs, topics and writers.</summary>
     private static QueueHead HeadOf(QueueState state) => new()

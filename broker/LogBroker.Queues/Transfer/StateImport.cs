@@ -10,6 +10,8 @@ namespace LogBroker.Queues;
 /// </summary>
 internal sealed class StateImport(QueueStatePart first, QueueSettings settings)
 {
+    private const int HeadBytesMax = 1024 * 1024;
+
     private readonly QueueHead _head = first.Head ?? new QueueHead();
     private readonly Queue<Entry> _entries = new();
     private readonly Queue<long> _cancelled = new();
@@ -137,7 +139,7 @@ internal sealed class StateImport(QueueStatePart first, QueueSettings settings)
         && _head.ParkedKeys.All(parked => parked.Key != 0 && parked.From >= 0 && parked.From < _head.Cursor)
         && Ascend([.. _head.AppliedFilters.Select(applied => applied.From)], 0, _head.Cursor)
         && _head.AppliedFilters.All(applied => SubscriptionFilter.Parse(applied.Filter).IsOk)
-        && _head.CalculateSize() <= settings.WriteBytesTarget;
+        && _head.CalculateSize() <= HeadBytesMax;
 
     /// <summary>Only one record of a key can have failed, because it stays the active one (Q15).</summary>
     private bool IsValid(Entry entry) =>

@@ -46,6 +46,7 @@ internal readonly record struct KafkaPermissions(
         KafkaApi.ShareGroupDescribe or KafkaApi.DescribeShareGroupOffsets => new(Group: Describe, Topic: Describe),
         KafkaApi.ShareFetch or KafkaApi.ShareAcknowledge or KafkaApi.AlterShareGroupOffsets => new(Group: Read, Topic: Read),
         KafkaApi.DeleteShareGroupOffsets => new(Group: Delete, Topic: Read),
+        KafkaApi.ExportQueue => new(Group: Describe, Topic: Read),
         KafkaApi.DeleteGroups => new(Group: Delete),
         KafkaApi.DescribeQuorum or KafkaApi.DescribeLogDirs or KafkaApi.ListPartitionReassignments => new(Cluster: Describe),
         KafkaApi.DescribeAcls or KafkaApi.DescribeUserScramCredentials => new(Cluster: Describe),

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc;
@@ -76,6 +77,22 @@ public sealed class MirrorsAdmin
         }
 
         return MirrorCommitResult.Stored;
+    }
+
+    /// <summary>
+    /// Gives a queue the state that it has in one partition at the source. Reset it to the partition's end first, also after a failure.
+    /// </summary>
+    public async Task ImportQueueAsync(
+        string queue, TopicPartition partition, IReadOnlyList<byte[]> parts, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(parts);
+        var request = new ImportQueueRequest { Queue = Check.Queue(queue), Topic = partition.Topic, Partition = partition.Partition };
+        var rules = new CallRules(null, IsRepeatable: false, AttemptTimeout: 2 * CallRules.WorkTimeout, IsRead: false);
+        foreach (byte[] part in parts)
+        {
+            request.Part = UnsafeByteOperations.UnsafeWrap(part);
+            await _calls.CallAsync(MirrorMethods.ImportQueue, request, rules, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Sends the lag for <see cref="TopicDescription.Mirror"/> to all nodes. Fails only if none accepts it.</summary>

@@ -149,12 +149,29 @@ internal sealed class Promotion(MirrorClusters clusters)
             }
             else
             {
-                snapshots.Add(new QueueSnapshot(queue.Name, queue.Settings, starts.ToDictionary(s => s.Key, s => s.Value!.Value)));
+                snapshots.Add(new QueueSnapshot(queue.Name, queue.Settings, starts.ToDictionary(s => s.Key, s => s.Value!.Value))
+                {
+                    States = await ExportAsync(queue.Name, starts.Keys, ct),
+                });
             }
         }
 
         ThrowIfAny(Refused, problems, "fix that, or narrow --topics or --groups");
         return [.. snapshots];
+    }
+
+    private async Task<IReadOnlyDictionary<TopicPartition, IReadOnlyList<byte[]>>> ExportAsync(
+        string queue, IEnumerable<TopicPartition> partitions, CancellationToken ct)
+    {
+        var states = new ConcurrentDictionary<TopicPartition, IReadOnlyList<byte[]>>();
+        await MirrorClusters.ForEachAsync(partitions, async (p, token) =>
+        {
+            if (await clusters.Source.ExportQueueAsync(queue, new SourcePartition(p.Topic, p.Partition), token) is { } parts)
+            {
+                states[p] = parts;
+            }
+        }, ct);
+        return states;
     }
 
     private async Task CopySchemasAsync(CancellationToken ct)

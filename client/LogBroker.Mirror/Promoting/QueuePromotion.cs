@@ -24,10 +24,15 @@ internal sealed class QueuePromotion(LogBrokerClient target, Action<string> noti
             try
             {
                 QueueDefinition definition = await AddTopicsAsync(queue, ct);
-                await ResetAsync(queue, ct);
-                await ConfigureAsync(queue, definition, ct);
-                string topics = string.Join(", ", queue.Topics);
-                notify($"queue {ShownValue.Of(queue.Name)} continues at its oldest unfinished records in {topics}");
+                await ConfigureAsync(queue, definition, ct); // first, or a waiting worker's dead letters would be dropped
+                bool isExact = await TryImportAsync(queue, definition, ct);
+                if (!isExact)
+                {
+                    await ResetAsync(queue, ct);
+                }
+
+                string where = isExact ? "with its unfinished records" : "at its oldest unfinished records";
+                notify($"queue {ShownValue.Of(queue.Name)} continues {where} in {string.Join(", ", queue.Topics)}");
             }
             catch (LogBrokerException e) when (e.IsRefusal())
             {
@@ -65,6 +70,10 @@ internal sealed class QueuePromotion(LogBrokerClient target, Action<string> noti
         }
     }
 
+    private static bool IsFixedOtherwise(QueueSnapshot queue, QueueSetting current) =>
+        FixedSettings.TryGetValue(current.Key, out string? byDefault)
+        && !current.Value.Equals(queue.Settings.GetValueOrDefault(current.Key, byDefault), StringComparison.OrdinalIgnoreCase);
+
     private async Task<QueueDefinition> AddTopicsAsync(QueueSnapshot queue, CancellationToken ct)
     {
         QueueDefinition existing;
@@ -88,6 +97,28 @@ internal sealed class QueuePromotion(LogBrokerClient target, Action<string> noti
 
         string[] missing = [.. queue.Topics.Except(existing.Topics)];
         return missing.Length == 0 ? existing : await target.Queues.UpdateAsync(queue.Name, new() { AddTopics = missing }, false, ct);
+    }
+
+    /// <summary>Returns false if the source's state is not known, or the target cannot use it.</summary>
+    private async Task<bool> TryImportAsync(QueueSnapshot queue, QueueDefinition definition, CancellationToken ct)
+    {
+        if (queue.States.Count < queue.Starts.Count || definition.Settings.Any(setting => IsFixedOtherwise(queue, setting)))
+        {
+            return false;
+        }
+
+        await target.Queues.ResetPartitionsAsync(queue.Name, queue.States.Keys.ToDictionary(p => p, _ => Position.End), false, ct);
+        try
+        {
+            await MirrorClusters.ForEachAsync(
+                queue.States, async (state, token) => await target.Mirrors.ImportQueueAsync(queue.Name, state.Key, state.Value, token), ct);
+            return true;
+        }
+        catch (LogBrokerException e) when (e.Reason == ErrorCode.UnsupportedVersion)
+        {
+            notify(QueueSnapshot.Note(queue.Name, $"finished and cancelled jobs may run again, because: {e.Message}").ToString());
+            return false;
+        }
     }
 
     /// <summary>A partition that the snapshot lacks starts at its first record.</summary>
@@ -124,17 +155,17 @@ internal sealed class QueuePromotion(LogBrokerClient target, Action<string> noti
         foreach (QueueSetting current in definition.Settings)
         {
             string? wanted = queue.Settings.GetValueOrDefault(current.Key);
-            if (FixedSettings.TryGetValue(current.Key, out string? byDefault)
-                && !current.Value.Equals(wanted ?? byDefault, StringComparison.OrdinalIgnoreCase))
+            if (IsFixedOtherwise(queue, current))
             {
-                string text = $"it existed in the target, and keeps {current.Key}={current.Value}; the source has {wanted ?? byDefault}";
+                string text = $"it existed in the target, and keeps {current.Key}={current.Value}; "
+                    + $"the source has {wanted ?? FixedSettings[current.Key]}";
                 notify(QueueSnapshot.Note(queue.Name, text).ToString());
             }
             else if (wanted is not null)
             {
                 set[current.Key] = wanted;
             }
-            else if (!current.IsDefault)
+            else if (!current.IsDefault || current.Key == NewQueueSettings.IdKey) // named, or the broker might choose one
             {
                 unset.Add(current.Key);
             }

@@ -15,6 +15,10 @@ namespace LogBroker.Mirror.Queues;
 internal sealed record QueueSnapshot(
     string Name, IReadOnlyDictionary<string, string> Settings, IReadOnlyDictionary<TopicPartition, long> Starts)
 {
+    /// <summary>By partition, the parts of its whole state. Only a planned promotion from a LogBroker has them.</summary>
+    public IReadOnlyDictionary<TopicPartition, IReadOnlyList<byte[]>> States { get; init; } =
+        new Dictionary<TopicPartition, IReadOnlyList<byte[]>>();
+
     public string Group => ProgressGroup.Of(Name);
 
     public string[] Topics => [.. Starts.Keys.Select(p => p.Topic).Distinct().Order(StringComparer.Ordinal)];

@@ -34,6 +34,9 @@ internal interface ISourceCluster : IAsyncDisposable
     /// </summary>
     Task<IReadOnlyList<SourceQueue>> GetQueuesAsync(Func<string, bool> includes, IEnumerable<string> known, CancellationToken cancellation);
 
+    /// <summary>Returns the parts of a queue's state in one partition, or null if the source is a Kafka or has a node of 0.6.0.</summary>
+    Task<IReadOnlyList<byte[]>?> ExportQueueAsync(string queue, SourcePartition partition, CancellationToken cancellation);
+
     /// <summary>Creates a reader of the schema registry that is built into a LogBroker.</summary>
     ISourceRegistry OpenRegistry();
 

@@ -23,6 +23,7 @@ internal static class KnownDifferences
         new(@"^versions .*ApiKeys\[(?!7[6-9]|9[0-2])\d+\].* \| -$",
             "APIs are listed when they work: not delegation tokens and streams groups"),
         new(@"^versions .*ApiKeys\[1000\]", "DescribeSchemas is LogBroker's own, and lets a mirror read the schema registry"),
+        new(@"^versions .*ApiKeys\[1001\]", "ExportQueue is LogBroker's own, and lets a mirror read a queue's unfinished records"),
         new(@"^versions .*ApiKeys\[24\]\.MaxVersion: 5 \| 3$", "later versions of AddPartitionsToTxn are only used between Kafka brokers"),
         new(@"^versions .*ApiKeys\[(2|8|9|19|20|23|27|29|30|31|32|34|35)\]\.MinVersion: [12] \| -$",
             "the versions of Kafka 3 that need no old record format are served"),

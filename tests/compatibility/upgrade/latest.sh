@@ -15,6 +15,8 @@ source "$(dirname "$0")/features.bash"
 source "$(dirname "$0")/first-use.bash"
 # shellcheck source=tests/compatibility/upgrade/defaults.bash
 source "$(dirname "$0")/defaults.bash"
+# shellcheck source=tests/compatibility/upgrade/queues.bash
+source "$(dirname "$0")/queues.bash"
 
 # The topic "checked" enforces a schema, and the group "even" reads it through a stored filter.
 check_enforcement_and_filter() {
@@ -92,15 +94,21 @@ write_until_journaled
 
 start_clients
 check "released nodes"
+leave_jobs of-old "$RELEASED_CLI"
 replace_killed_node "$logbrokerd" 1
 check_flipped_bit "$logbrokerd" 1 record-00100
 replace_nodes "$logbrokerd" 2
 check_flipped_bit "$RELEASED_SERVER" 3 record-01500
 check "nodes of both versions"
+check_no_expiry
 replace_nodes "$logbrokerd" 3
 check "upgraded nodes"
+check_jobs of-old "$logbroker" "upgraded nodes"
+leave_jobs of-new "$logbroker"
 replace_killed_node "$RELEASED_SERVER" 3
 replace_nodes "$RELEASED_SERVER" 2 1
 check "downgraded nodes"
+check_jobs of-old "$RELEASED_CLI" "downgraded nodes"
+check_jobs of-new "$RELEASED_CLI" "downgraded nodes"
 stop_clients
 stop_and_verify_nodes

@@ -81,6 +81,7 @@ public sealed class SeedTests
         ClientCounts done = Done(RunAll(1, QueueMix.Of));
         Assert.InRange(done.QueueDeliveries, 100 * SeedsPerCase, long.MaxValue);
         Assert.InRange(done.DeadLetters, 2 * SeedsPerCase, long.MaxValue);
+        Assert.InRange(Math.Min(done.ExpiredJobs, done.CancelledJobs), SeedsPerCase, long.MaxValue);
         Assert.InRange(done.QueueTakeovers, 3 * SeedsPerCase, long.MaxValue);
     }
 

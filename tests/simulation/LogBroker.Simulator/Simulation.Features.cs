@@ -22,6 +22,10 @@ internal readonly record struct ClientCounts(
 
     public long QueueDeliveries { get; init; }
 
+    public long CancelledJobs { get; init; }
+
+    public long ExpiredJobs { get; init; }
+
     public long DeadLetters { get; init; }
 
     public long QueueTakeovers { get; init; }
@@ -42,6 +46,8 @@ internal readonly record struct ClientCounts(
         TransactionsCommitted = TransactionsCommitted + other.TransactionsCommitted,
         TransactionsAborted = TransactionsAborted + other.TransactionsAborted,
         QueueDeliveries = QueueDeliveries + other.QueueDeliveries,
+        CancelledJobs = CancelledJobs + other.CancelledJobs,
+        ExpiredJobs = ExpiredJobs + other.ExpiredJobs,
         DeadLetters = DeadLetters + other.DeadLetters,
         QueueTakeovers = QueueTakeovers + other.QueueTakeovers,
         Uploads = Uploads + other.Uploads,
@@ -52,7 +58,8 @@ internal readonly record struct ClientCounts(
         $"groups: {GroupCommits} commits, {Moves} partitions moved, {Fenced} commits fenced; tables: {TableResponses} answers; "
         + $"conditions: {ConditionsHeld} held, {ConditionsRefused} did not; "
         + $"transactions: {TransactionsCommitted} committed, {TransactionsAborted} not; "
-        + $"queues: {QueueDeliveries} deliveries, {DeadLetters} dead letters, {QueueTakeovers} takeovers; "
+        + $"queues: {QueueDeliveries} deliveries, {DeadLetters} dead letters, {ExpiredJobs} expired, {CancelledJobs} cancelled, "
+        + $"{QueueTakeovers} takeovers; "
         + $"archive: {Uploads} uploads, {Downloads} downloads; upgrades: {FeatureUses} uses of a new feature";
 }
 
@@ -191,6 +198,8 @@ internal sealed partial class Simulation
         TransactionsCommitted = _transactions?.All.Count(t => t.IsCommitted == true) ?? 0,
         TransactionsAborted = _transactions?.All.Count(t => t.IsCommitted != true) ?? 0,
         QueueDeliveries = _queue?.Checks.Deliveries ?? 0,
+        CancelledJobs = _queue?.Checks.All.Count(job => job.IsCancelled) ?? 0,
+        ExpiredJobs = _queue?.Checks.Expired ?? 0,
         DeadLetters = _queue?.Checks.Dead.Sum(job => job.Deaths) ?? 0,
         QueueTakeovers = _queue?.Checks.Takeovers ?? 0,
         Uploads = _archive?.Checks.Uploads ?? 0,

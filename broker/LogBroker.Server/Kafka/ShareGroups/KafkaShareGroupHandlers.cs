@@ -20,6 +20,7 @@ internal static class KafkaShareGroupHandlers
             new DescribeShareGroupOffsetsHandler(cluster),
             new AlterShareGroupOffsetsHandler(cluster, coordinator),
             new DeleteShareGroupOffsetsHandler(cluster, coordinator),
+            new ExportQueueHandler(broker),
         ];
     }
 }

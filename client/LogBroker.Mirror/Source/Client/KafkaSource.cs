@@ -66,6 +66,9 @@ internal sealed class KafkaSource : ISourceCluster
         Func<string, bool> includes, IEnumerable<string> known, CancellationToken cancellation) =>
         new QueueRequests(_brokers).ReadAsync(includes, known, cancellation);
 
+    public Task<IReadOnlyList<byte[]>?> ExportQueueAsync(string queue, SourcePartition partition, CancellationToken cancellation) =>
+        new QueueRequests(_brokers).ExportAsync(queue, partition, cancellation);
+
     public ISourceRegistry OpenRegistry() => new SchemaRequests(_brokers);
 
     public async Task<IReadOnlyList<SourceTopicConfig>> GetTopicConfigsAsync(

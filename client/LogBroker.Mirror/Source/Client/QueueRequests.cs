@@ -1,9 +1,10 @@
 using System.Collections.Concurrent;
 using LogBroker.Kafka;
+using LogBroker.Protocol;
 
 namespace LogBroker.Mirror.Source.Client;
 
-/// <summary>Reads the settings and start offsets of share groups, which in a LogBroker are its queues.</summary>
+/// <summary>Reads the settings and the progress of share groups, which in a LogBroker are its queues.</summary>
 internal sealed class QueueRequests(BrokerRouter brokers)
 {
     private const string ShareType = "share";
@@ -47,6 +48,47 @@ internal sealed class QueueRequests(BrokerRouter brokers)
         }
 
         return [.. queues.OrderBy(queue => queue.Name, StringComparer.Ordinal)];
+    }
+
+    /// <summary>Implements <see cref="ISourceCluster.ExportQueueAsync"/>. Starts again if the state changes between two parts.</summary>
+    public async Task<IReadOnlyList<byte[]>?> ExportAsync(string queue, SourcePartition partition, CancellationToken cancellation)
+    {
+        List<ExportQueueResponse> parts = [];
+        int attempts = 1;
+        while (parts is not [.., { Next: 0 }])
+        {
+            var request = new ExportQueueRequest
+            {
+                Queue = queue,
+                Topic = partition.Topic,
+                PartitionIndex = partition.Index,
+                From = parts is [.., var last] ? last.Next : 0,
+            };
+            var response = await brokers.CallAnyIfSupportedAsync<ExportQueueResponse>(KafkaApi.ExportQueue, request, cancellation);
+            if (response is null or { ErrorCode: (short)KafkaError.UnsupportedVersion })
+            {
+                return null;
+            }
+
+            if (response.ErrorCode == 0 && (parts.Count == 0 || parts[0].StateVersion == response.StateVersion))
+            {
+                parts.Add(response);
+                continue;
+            }
+
+            if (attempts++ == SourceErrors.AttemptsMax)
+            {
+                throw new SourceException(
+                    SourceFailure.Unavailable,
+                    $"nothing was promoted, because queue {ShownValue.Of(queue)} cannot be read in {partition.Topic}/{partition.Index}: "
+                    + (response.ErrorMessage ?? "it keeps changing; stop the source's workers"));
+            }
+
+            parts.Clear();
+            await SourceErrors.BackOffAsync(attempts, cancellation);
+        }
+
+        return [.. parts.Select(part => part.Part)];
     }
 
     /// <summary>Kafka reports -1 for a partition from which the group has not fetched yet.</summary>

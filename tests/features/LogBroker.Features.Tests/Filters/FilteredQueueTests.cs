@@ -47,7 +47,7 @@ public sealed class FilteredQueueTests(HandlerBroker broker)
     }
 
     [Fact]
-    public async Task Q26_A_record_is_matched_by_its_schema_and_one_with_an_unknown_schema_does_not_block_the_queue()
+    public async Task Q26_A_record_is_matched_by_its_schema_and_one_with_an_unknown_schema_is_a_dead_letter()
     {
         var site = new Site(broker.Server, Client);
         string topic = await broker.TopicAsync(1);
@@ -56,8 +56,23 @@ public sealed class FilteredQueueTests(HandlerBroker broker)
         await site.ProduceAsync($"{topic} --schema {topic}-value", """{"cents":5} {"cents":500}""");
         ConcurrentBag<long> large = [];
         await using Running worker = Work(topic, topic, "value.cents > 100", large);
-        await Client.UntilAsync(topic, c => c is { Accepted: 1, Filtered: 2, Unfinished: 0 });
+        await Client.UntilAsync(topic, c => c is { Accepted: 1, Filtered: 1, Dead: 1, Unfinished: 0 });
         Assert.Equal([2L], large);
+        DeadLetter letter = (await Client.Queues.ReadDeadLettersAsync(topic).SingleAsync()).Letter;
+        Assert.Equal((0, "Undecodable"), (letter.Offset, letter.ErrorType));
+        Assert.Contains("schema 2313", letter.Reason);
+
+        // Without a dead-letter topic, the worker gets it.
+        var settings = new Dictionary<string, string>
+        {
+            [QueueSetting.DeadLetterTopic] = "",
+            [QueueSetting.Filter] = "value.cents > 100",
+        };
+        await Client.Queues.CreateAsync(topic + "-drops", [topic], settings);
+        ConcurrentBag<long> all = [];
+        await using Running other = Work(topic, topic + "-drops", "value.cents > 100", all);
+        await Client.UntilAsync(topic + "-drops", c => c is { Accepted: 2, Filtered: 1, Unfinished: 0 });
+        Assert.Equal([0L, 2L], all.Order());
     }
 
     [Fact]

@@ -89,6 +89,9 @@ internal sealed class FakeKafka : ISourceCluster
         Func<string, bool> includes, IEnumerable<string> known, CancellationToken cancellation) =>
         Respond<IReadOnlyList<SourceQueue>>(() => [.. Queues.Values.Where(queue => includes(queue.Name))]);
 
+    public Task<IReadOnlyList<byte[]>?> ExportQueueAsync(string queue, SourcePartition partition, CancellationToken cancellation) =>
+        Task.FromResult<IReadOnlyList<byte[]>?>(null);
+
     public ISourceRegistry OpenRegistry() => new NoRegistry();
 
     public Task<string?> GetBrokerSettingAsync(string name, CancellationToken cancellation) => Respond(() => TransactionTimeoutMsMax);

@@ -141,7 +141,7 @@ public sealed class StandbyFeatureTests : StandbyScenario
     {
         await CreateAsync("-c retention.queues=wait", "done bad1 bad2");
         await East.RunAsync("queue create work -t t --attempts 3 --order none --lock 20s");
-        await East.RunAsync("queue alter work --unset queue.backoff.max.ms --yes");
+        await East.Client.Queues.UpdateAsync("work", new QueueUpdate { Unset = [QueueSetting.BackoffMaxMs] });
         await East.WorkAsync("work", "t");
         await East.RunAsync("queue redrive work --offset 1 --yes");
         await East.WorkAsync("work", "t", rejectsBad: false);
@@ -155,7 +155,7 @@ public sealed class StandbyFeatureTests : StandbyScenario
         {
             Assert.Equal(before.Settings, (await West.Client.Queues.GetAsync("work")).Settings);
             Assert.Equal(2, Assert.Single(await West.OpenDeadLettersAsync("work")));
-            Assert.Equal("again open", await West.WorkAsync("work", "t"));
+            Assert.Equal(_gap > 0 ? "again open" : "open", await West.WorkAsync("work", "t"));
             await West.RunAsync("queue redrive work --yes");
             West.Server.AdvanceQueueClock(TimeSpan.FromHours(2));
             await Wait.UntilAsync(async () => (await West.Client.Queues.DescribeAsync("work")).Total.Waiting == 0);

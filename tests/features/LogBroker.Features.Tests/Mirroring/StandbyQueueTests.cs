@@ -1,4 +1,5 @@
 using LogBroker.Client;
+using LogBroker.Protocol;
 
 namespace LogBroker.Features.Tests.Mirroring;
 
@@ -39,6 +40,31 @@ public sealed class StandbyQueueTests : StandbyScenario
             await site.RunAsync($"queue redrive jobs --offset {offset} --yes");
             Assert.Equal("bad" + offset, await site.WorkAsync("jobs", "jobs", rejectsBad: false));
         }
+    }
+
+    [Fact]
+    public async Task A_planned_switch_carries_over_the_unfinished_jobs_also_those_of_an_earlier_filter()
+    {
+        await East.RunAsync("queue create jobs -p 1 --filter key=a");
+        await East.ProduceAsync("jobs -K : --delay 1h", "a:scheduled a:cancelled");
+        await East.ProduceAsync("jobs -K : --delay 1h -H expires-at:1700000000", "a:expired");
+        await East.ProduceAsync("jobs -K :", "a:done b:filtered");
+        Assert.Equal("done", await East.WorkAsync("jobs", "jobs"));
+        await East.RunAsync("queue alter jobs --filter key=b --yes");
+        await East.ProduceAsync("jobs -K :", "b:open b:cancelled a:filtered");
+        await East.Client.Queues.CancelOffsetsAsync("jobs", [new("jobs", 0, 1), new("jobs", 0, 6)]);
+        await CopyAsync();
+        await PromoteAsync();
+
+        Assert.Equal("open", await West.WorkAsync("jobs", "jobs"));
+        West.Server.AdvanceQueueClock(TimeSpan.FromHours(2));
+        await Wait.UntilAsync(async () => (await West.Client.Queues.DescribeAsync("jobs")).Total.Waiting == 0);
+        Assert.Equal("scheduled", await West.WorkAsync("jobs", "jobs"));
+        Assert.Equal(2, Assert.Single(await West.OpenDeadLettersAsync("jobs")));
+        Assert.DoesNotContain(Messages, message => message.Contains("filter"));
+
+        var e = await Assert.ThrowsAsync<LogBrokerException>(() => West.Client.Mirrors.ImportQueueAsync("jobs", new("jobs", 0), [[8, 0]]));
+        Assert.Equal(ErrorCode.NotAMirror, e.Reason);
     }
 
     [HeavyFact]

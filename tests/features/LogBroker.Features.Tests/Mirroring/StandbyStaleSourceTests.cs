@@ -96,6 +96,9 @@ public sealed class StandbyStaleSourceTests : StandbyScenario
             Func<string, bool> includes, IEnumerable<string> known, CancellationToken cancellation) =>
             inner.GetQueuesAsync(includes, known, cancellation);
 
+        public Task<IReadOnlyList<byte[]>?> ExportQueueAsync(string queue, SourcePartition partition, CancellationToken cancellation) =>
+            inner.ExportQueueAsync(queue, partition, cancellation);
+
         public Mirror.Source.Registry.ISourceRegistry OpenRegistry() => inner.OpenRegistry();
 
         public Task<IReadOnlyList<SourceTopicConfig>> GetTopicConfigsAsync(

@@ -82,17 +82,22 @@ public sealed class QueueDeliveryTests
     }
 
     [Fact]
-    public void AScheduledRecordIsDeliveredOnTimeAndOneWithAnInvalidScheduleAtOnce()
+    public void AScheduledRecordIsDeliveredOnTimeAndOneWithAnInvalidScheduleIsADeadLetter()
     {
-        using var script = new QueueScript("queue.schedule=true");
+        using var script = new QueueScript("queue.schedule=true " + ToDead);
         long dueMs = script.NowMs + 2_345;
         object[] headers = [dueMs, "tomorrow", "", -5, 60_000, dueMs * 1_000_000, $" {dueMs}\n", $"{dueMs - 1}.5", $"{dueMs}e-3"];
         script.Produce(headers.Length, deliverAt: i => headers[i]);
         ScriptedWorker worker = script.Worker("a");
-        Assert.Equal(Range(1, 5), worker.Drain());
+        Assert.Empty(worker.Drain());
         Assert.Equal((5, 4), (script.Counts.InvalidSchedules, script.Counts.Waiting));
         Assert.Equal([0, 6, 7, 8], worker.Fetch(waitMs: 10_000));
         Assert.InRange(script.NowMs - dueMs, 0, 20);
+        Assert.Equal("1 InvalidHeader, 2 InvalidHeader, 3 InvalidHeader, 4 InvalidHeader, 5 InvalidHeader", script.Deaths);
+        Assert.Contains("deliver-at is \"tomorrow\"; allowed: ", QueueRecords.Header(script.Letters[0], "dead-letter.reason"));
+        Assert.Equal("tomorrow", QueueRecords.Header(script.Letters[0], "dead-letter.deliver-at"));
+        script.Redrive(1);
+        Assert.Equal([1], worker.Fetch());
     }
 
     /// <summary>Schedules used the clock of retention, which takes an hour to accept the time that passed during a suspension.</summary>

@@ -71,6 +71,24 @@ public sealed class QueueMachineTests
         Assert.Equal(File.ReadAllLines(golden), stored.Select(Convert.ToHexStringLower));
     }
 
+    [Fact]
+    public void StoredExpiryTimesAndCancellationsKeepTheirFormat()
+    {
+        var state = new QueueState(new(), new QueueHead(), 50);
+        var machine = new QueueMachine(state, QueueConfig.Default);
+        ScannedRecord[] records = [new(0, 0, 0) { ExpiresMs = 9_000 }, new(1, 7, 5_000) { ExpiresMs = 8_000 }, new(2, 0, 0), new(3, 0, 0)];
+        machine.Cursor.Advance(records, 4, new(2), 0);
+        machine.Cursor.Cancel(3, 0, new(2));
+        machine.Cursor.Cancel(4_105, 0, new(3));
+        (QueueHead head, List<QueueStateItem> items) = state.TakeWrite();
+        var queue = new QueueInfo("work", true, QueueScript.Pairs("queue.order=key queue.ttl.ms=5 queue.expiry=true queue.id=a1")!, []);
+        IEnumerable<byte[]> stored =
+            [new MetadataRecord.QueueChanged(queue).Write(), head.ToByteArray(), .. items.Select(item => item.ToByteArray())];
+
+        string golden = Path.Combine(RepositoryRoot.Path, "tests/golden/queue-expiry.hex");
+        Assert.Equal(File.ReadAllLines(golden), stored.Select(Convert.ToHexStringLower));
+    }
+
     private sealed class Record(ScannedRecord scanned)
     {
         public ScannedRecord Scanned => scanned;
@@ -82,6 +100,8 @@ public sealed class QueueMachineTests
         public bool IsSuspect { get; set; }
 
         public bool IsFinished { get; set; }
+
+        public bool IsCancelled { get; set; }
 
         public (Holder Holder, long EndMs)? Lock { get; set; }
     }
@@ -106,7 +126,7 @@ public sealed class QueueMachineTests
             for (int step = 0; step < count; step++)
             {
                 var holder = new Holder(2UL << random.Next(3));
-                int choice = random.Next(40);
+                int choice = random.Next(43);
                 deliveries += choice < 10 ? Acquire(holder) : 0;
                 Action? action = choice switch
                 {
@@ -117,6 +137,7 @@ public sealed class QueueMachineTests
                     < 36 => () => Write(),
                     < 38 => Redrive,
                     < 39 => () => Load(Write()),
+                    < 42 => Cancel,
                     _ => Trim,
                 };
                 action?.Invoke();
@@ -210,9 +231,29 @@ public sealed class QueueMachineTests
         {
             if (_log.Count > 0 && random.Next(_log.Count) is var at)
             {
-                Assert.Equal(_log[at].IsFinished, _machine.Cursor.Redrive(_log[at].Scanned, _nowMs) == RedriveOutcome.Redriven);
-                _log[at] = _log[at].IsFinished ? new Record(_log[at].Scanned) : _log[at];
+                bool isRedriven = _log[at] is { IsFinished: true, IsCancelled: false };
+                Assert.Equal(isRedriven, _machine.Cursor.Redrive(_log[at].Scanned, _nowMs) == RedriveOutcome.Redriven);
+                _log[at] = isRedriven ? new Record(_log[at].Scanned) : _log[at];
             }
+        }
+
+        private void Cancel()
+        {
+            if (_log.Count == 0)
+            {
+                return;
+            }
+
+            Record record = random.Pick(_log);
+            CancelOutcome expected = record switch
+            {
+                { IsFinished: true, IsCancelled: false } => CancelOutcome.Finished,
+                { Lock: not null } => CancelOutcome.Held,
+                _ => CancelOutcome.Cancelled,
+            };
+            Assert.Equal(expected, _machine.Cursor.Cancel(record.Scanned.Offset, record.Scanned.Key, new Epoch(1)));
+            record.IsCancelled = expected == CancelOutcome.Cancelled;
+            record.IsFinished |= record.IsCancelled;
         }
 
         private void Trim()

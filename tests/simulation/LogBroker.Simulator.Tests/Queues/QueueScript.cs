@@ -57,6 +57,10 @@ internal sealed class QueueScript : IDisposable
 
     public LogRecord[] Letters => [.. QueueRecords.Of(Cluster.Checks.Find(Dead)!)];
 
+    /// <summary>The original offset and the error type of each dead letter.</summary>
+    public string Deaths => string.Join(", ", Letters.Select(
+        letter => $"{QueueRecords.Header(letter, "dead-letter.offset")} {QueueRecords.Header(letter, "dead-letter.error-type")}"));
+
     public int StateWrites => Cluster.Checks.Find(States)!.RecordBatches;
 
     public int StoredRecords => LeaderOf(States).Broker!.Plugins.OfType<QueuePlugin>().Single().Coordinators.All.Single().RecordCount;
@@ -80,6 +84,10 @@ internal sealed class QueueScript : IDisposable
         Change(new QueueChange(Queue, QueueChangeMode.Update) { Resets = [new QueueReset(Jobs, LogQueryKind.Offset, offset)] });
 
     public RedriveOutcome[] Redrive(params long[] offsets) => Call(b => b.Queues.Redrive(Queue, Jobs, offsets, default)).Value;
+
+    public CancelOutcome[] Cancel(params long[] offsets) => Call(b => b.Queues.Cancel(Queue, Jobs, offsets, default)).Value;
+
+    public Result<QueueInfo> Set(string settings) => Change(new QueueChange(Queue, QueueChangeMode.Update) { Settings = Pairs(settings) });
 
     public QueueStatus Describe() => Call(b => b.Queues.Describe([Queue], default)).Single();
 
@@ -136,18 +144,19 @@ internal sealed class QueueScript : IDisposable
     /// <summary>Writes one batch.</summary>
     public void Produce(
         int records, Func<int, string?>? key = null, Func<int, object?>? deliverAt = null, int bytes = 1,
-        CompressionCodec codec = CompressionCodec.None)
+        CompressionCodec codec = CompressionCodec.None, Func<int, object?>? expiresAt = null)
     {
         using var builder = new BatchBuilder(Limits.BatchBytesMax, codec);
         for (int i = 0; i < records; i++)
         {
-            RecordHeader[] headers =
-                deliverAt?.Invoke(i) is { } at ? [new RecordHeader("deliver-at", Encoding.UTF8.GetBytes($"{at}"))] : [];
+            RecordHeader[] headers = [.. HeaderOf("deliver-at", deliverAt?.Invoke(i)), .. HeaderOf("expires-at", expiresAt?.Invoke(i))];
             byte[]? keyBytes = key?.Invoke(i) is { } text ? Encoding.UTF8.GetBytes(text) : null;
             Assert.True(builder.TryAppend(NowMs, keyBytes, Encoding.UTF8.GetBytes($"{_values++}".PadRight(bytes)), headers));
         }
 
         Script.Send(Jobs, builder.Finish().ToArray(), LeaderOf(Jobs).Id);
+
+        static RecordHeader[] HeaderOf(string name, object? value) => value is null ? [] : [new(name, Encoding.UTF8.GetBytes($"{value}"))];
     }
 
     /// <summary>Opens a session at the present leader.</summary>
@@ -163,6 +172,8 @@ internal sealed class ScriptedWorker(QueueScript script, SimNode node, IQueueWor
 
     /// <summary>All records in the batches of the last fetch.</summary>
     public List<LogRecord> Records { get; private set; } = [];
+
+    public long[] ExpiresInMs { get; private set; } = [];
 
     public long? Generation { get; private set; }
 
@@ -184,6 +195,7 @@ internal sealed class ScriptedWorker(QueueScript script, SimNode node, IQueueWor
         QueueDelivery? delivery = script.Await(response.Fetched).SingleOrDefault();
         Assert.Null(delivery?.Error);
         (Ranges, Generation) = (delivery?.Ranges ?? [], delivery?.Generation ?? Generation);
+        ExpiresInMs = delivery?.ExpiresInMs ?? [];
         Records = delivery is null ? [] : QueueRecords.Of(delivery);
         long[] offsets = [.. Ranges.SelectMany(range => QueueScript.Range((int)range.First, (int)(range.Last - range.First + 1)))];
         Assert.Empty(offsets.Except(Records.Select(record => record.Offset.Value)));

@@ -33,7 +33,7 @@ internal sealed class CommittedQueuePartition(QueueMix mix, SimPartition log, Fu
             {
                 foreach (LogRecord record in batch.Commits is null ? QueueRecords.Of(log.BytesOf(batch)) : [])
                 {
-                    _jobs[record.Offset.Value] = new Job(log.Name, record, batch.Body);
+                    _jobs[record.Offset.Value] = new Job(log.Name, record, batch.Body, mix.Config);
                 }
             }
 
@@ -44,7 +44,8 @@ internal sealed class CommittedQueuePartition(QueueMix mix, SimPartition log, Fu
     public bool IsAborted(Job job) => mix.Config.ReadsCommitted && log.Commits(job.Body) == false;
 
     /// <summary>True if the queue has a reason not to deliver the record again.</summary>
-    public bool MayBeFinished(Job job) => job.WasAcceptSent || job.Deaths > 0 || IsAborted(job) || job.Offset < trimmedUpto(log.Name).Value
+    public bool MayBeFinished(Job job) => job.WasAcceptSent || job.IsCancelled || job.Deaths > 0 || IsAborted(job)
+        || job.Offset < trimmedUpto(log.Name).Value
         || (log.Compaction is not null && (job.Record.IsTombstone || log.Commits(job.Body) == false
             || log.Fold.Newest(job.Record.Key!.Value.Span)?.Offset > job.Record.Offset));
 
@@ -77,6 +78,18 @@ internal sealed class CommittedQueuePartition(QueueMix mix, SimPartition log, Fu
             {
                 RecordChange(job, before.Entry, after.Entry, after.Holder);
             }
+        }
+    }
+
+    public void ApplyCancelled(QueueStateItem bitmap)
+    {
+        var offsets = new CancelledOffsets(mix.Settings.PageBits, keyBytes: 0);
+        offsets.Load(bitmap);
+        foreach (long offset in offsets.From(0))
+        {
+            Job? job = Jobs.GetValueOrDefault(offset);
+            Require(!IsChecked || job?.WasCancelSent == true, "NothingIsLost", $"offset {offset} is cancelled without a request");
+            job?.IsCancelled = true;
         }
     }
 
@@ -151,6 +164,9 @@ internal sealed class CommittedQueuePartition(QueueMix mix, SimPartition log, Fu
             || (after.Failures == 0 && job.MayBeRedriven);
         bool isWithinLimit = mix.Config.AttemptsMax < 0 || after.Failures < mix.Config.AttemptsMax + (isDying ? 1 : 0);
         Require(isCounted && isWithinLimit, "AttemptsAreCounted", $"{job}: {before.Failures} failures, then {after.Failures}");
+        Require(!job.IsCancelled, "CancelledStaysCancelled", $"{job} is cancelled, and has an entry in state {after.State}");
+        bool diesUntried = isDying && before.State != after.State && after.Failures == before.Failures;
+        Require(!diesUntried || job.IsInvalid || job.ExpiresMs is not null, "NothingIsLost", $"{job} dies without a reason");
         Require(!job.WasRemoved || job.MayBeRedriven, "FinishedStaysFinished", $"{job} has an entry again");
     }
 }

@@ -17,6 +17,9 @@ internal sealed record HeldJob(TopicPartition Partition, long Offset, int Attemp
     public long SafeUntilTicks { get; set; }
 }
 
+/// <summary>The leader's clock before and after a fetch, and the time that it says a record has left; 0 for no limit.</summary>
+internal readonly record struct DeliveryTimes(long FromMs, long UntilMs, long ExpiresInMs);
+
 /// <summary>Checks the invariants of docs/internals/queues.md against what workers saw and what was committed. Not thread-safe.</summary>
 internal sealed class QueueChecks(SimCluster cluster, Swarm swarm, Func<TopicPartition, Offset> trimmedUpto)
 {
@@ -27,9 +30,14 @@ internal sealed class QueueChecks(SimCluster cluster, Swarm swarm, Func<TopicPar
 
     public long Deliveries { get; private set; }
 
+    /// <summary>The dead letters of expired jobs; known after <see cref="RequireEnds"/>.</summary>
+    public int Expired { get; private set; }
+
     public int Takeovers => _partitions.Values.Sum(partition => partition.Takeovers);
 
-    public IEnumerable<Job> Dead => _partitions.Values.SelectMany(partition => partition.Jobs.Values).Where(job => job.Deaths > 0);
+    public IEnumerable<Job> All => _partitions.Values.SelectMany(partition => partition.Jobs.Values);
+
+    public IEnumerable<Job> Dead => All.Where(job => job.Deaths > 0);
 
     private long NowTicks => cluster.Scheduler.NowTicks;
 
@@ -56,6 +64,10 @@ internal sealed class QueueChecks(SimCluster cluster, Swarm swarm, Func<TopicPar
             {
                 partition.ApplyHead(QueueHead.Parser.ParseFrom(value));
             }
+            else if (item >= CancelledOffsets.FirstItemId)
+            {
+                partition.ApplyCancelled(new QueueStateItem { Id = item.Value, Value = value });
+            }
             else if (item >= 0)
             {
                 partition.ApplyPage(item.Value, value);
@@ -76,8 +88,27 @@ internal sealed class QueueChecks(SimCluster cluster, Swarm swarm, Func<TopicPar
         }
     }
 
+    /// <summary>Checks the result of a cancellation against the committed state.</summary>
+    public void OnCancelled(Job job, CancelOutcome outcome)
+    {
+        CatchUp();
+        CommittedQueuePartition partition = Of(job.Partition);
+        bool isTrue = outcome switch
+        {
+            CancelOutcome.Cancelled => job.IsCancelled,
+            CancelOutcome.Held => job.Locks.Any(held => held.Holder != default),
+            CancelOutcome.Finished => partition.MayBeFinished(job),
+            _ => false,
+        };
+        partition.Require(isTrue || !partition.IsChecked, "CancelledStaysCancelled", $"cancelling {job} has returned {outcome}");
+        if (outcome == CancelOutcome.Cancelled)
+        {
+            job.CancelledTicks = Math.Min(job.CancelledTicks, NowTicks);
+        }
+    }
+
     /// <summary>Checks a record that has just reached a worker. Call <see cref="CatchUp"/> first.</summary>
-    public void OnDelivered(HeldJob held, LogRecord? record, long sentTicks, long leaderClockMs)
+    public void OnDelivered(HeldJob held, LogRecord? record, long sentTicks, DeliveryTimes times)
     {
         Deliveries++;
         CommittedQueuePartition partition = Of(held.Partition);
@@ -92,8 +123,11 @@ internal sealed class QueueChecks(SimCluster cluster, Swarm swarm, Func<TopicPar
         bool isSame = record?.Value.GetValueOrDefault().Span.SequenceEqual(job!.Record.Value.GetValueOrDefault().Span) == true;
         partition.Require(isSame, "DeliveredIsWhole", $"the batches lack {job}");
         partition.Require(sentTicks < job!.FinishedTicks || job.MayBeRedriven, "FinishedStaysFinished", $"{job} came again");
-        bool isDue = !_mix.Config.Schedules || job.DueMs <= leaderClockMs || swarm.ClockJumpsPerSecond > 0;
-        partition.Require(isDue, "NeverEarly", $"{job} is due at {job.DueMs}, and came at {leaderClockMs}");
+        partition.Require(sentTicks < job.CancelledTicks, "CancelledStaysCancelled", $"{job} came after it was cancelled");
+        bool isDue = !_mix.Config.Schedules || job.DueMs <= times.UntilMs || swarm.ClockJumpsPerSecond > 0;
+        partition.Require(isDue, "NeverEarly", $"{job} is due at {job.DueMs}, and came at {times.UntilMs}");
+        partition.Require(!job.IsInvalid || job.MayBeRedriven, "NeverEarly", $"{job} came with a header that cannot be read");
+        partition.Require(IsInTime(job, times), "NeverLate", $"{job} expires at {job.ExpiresMs}, and came with {times}");
         Job? earlier = partition.Jobs.Values.TakeWhile(other => other != job).FirstOrDefault(
             other => ShareOrder(job, other) && (other.DueMs == 0 || !_mix.Config.Schedules) && !partition.MayBeFinished(other));
         partition.Require(earlier is null, "KeysAreInOrder", $"{job} came before {earlier} was finished");
@@ -112,18 +146,34 @@ internal sealed class QueueChecks(SimCluster cluster, Swarm swarm, Func<TopicPar
     {
         ILookup<string, LogRecord> letters = QueueRecords.Of(cluster.Checks.Find(new TopicPartition(QueueMix.DeadLetters, 0))!)
             .ToLookup(letter => $"{Origin(letter, "topic")}/{Origin(letter, "partition")}@{Origin(letter, "offset")}");
+        Expired = letters.Sum(ofJob => ofJob.Count(IsExpired));
         foreach (CommittedQueuePartition partition in _partitions.Values.Where(partition => partition.IsChecked))
         {
             foreach (Job job in partition.Jobs.Values)
             {
                 int written = letters[job.ToString()].Count();
                 partition.Require(written == job.Deaths, "OneLetter", $"{job} died {job.Deaths} times, and has {written} dead letters");
-                partition.Require(partition.MayBeFinished(job), "NothingIsLost", $"{job} was neither accepted nor dead-lettered");
+                partition.Require(partition.MayBeFinished(job), "NothingIsLost", $"{job} was not accepted, cancelled or dead-lettered");
+                bool isEarly = letters[job.ToString()].Any(letter => IsExpired(letter) && !(job.ExpiresMs <= letter.TimestampMs));
+                partition.Require(!isEarly || swarm.ClockJumpsPerSecond > 0, "NeverEarly", $"{job} expired before {job.ExpiresMs}");
                 partition.Require(!partition.IsAborted(job) || job.Locks.Count == 0, "NeverEarly", $"{job} is aborted, and had an entry");
             }
         }
 
+        static bool IsExpired(LogRecord letter) => Origin(letter, "error-type") == "Expired";
+
         static string? Origin(LogRecord letter, string name) => QueueRecords.Header(letter, "dead-letter." + name);
+    }
+
+    private bool IsInTime(Job job, DeliveryTimes times)
+    {
+        if (times.ExpiresInMs == 0)
+        {
+            return job.ExpiresMs is null || job.MayBeRedriven;
+        }
+
+        long? deliveredMs = job.ExpiresMs - times.ExpiresInMs;
+        return times.ExpiresInMs > 0 && (swarm.ClockJumpsPerSecond > 0 || (deliveredMs >= times.FromMs && deliveredMs <= times.UntilMs));
     }
 
     private bool ShareOrder(Job one, Job other) =>

@@ -27,6 +27,9 @@ internal sealed record QueueMix
     /// <summary>The fraction of the queue's peer messages that a crash or network partition follows immediately.</summary>
     public double AimedFaults { get; init; }
 
+    /// <summary>How likely it is at each step of the operator that some jobs are cancelled.</summary>
+    public double Cancellations { get; init; }
+
     public QueueConfig Config => field ??= QueueConfigKeys.Resolve(Overrides.ToDictionary(o => o.Key, o => o.Value!)).Value;
 
     /// <summary>A queue on top of one of the other fault mixes.</summary>
@@ -60,6 +63,7 @@ internal sealed record QueueMix
         Keys = random.Pick([2, 4, 30]),
         Crashes = random.UpTo(0.05),
         AimedFaults = random.Chance(0.7) ? random.UpTo(0.02) : 0,
+        Cancellations = random.Pick([0, 0.2, 0.9]),
     };
 
     private static QueueSettings SettingsOf(SimRandom random) => new()
@@ -88,5 +92,7 @@ internal sealed record QueueMix
         ["queue.schedule"] = random.Pick(["true", "true", "false"]),
         ["queue.backoff.ms"] = random.Pick(["0", "50"]),
         ["queue.backoff.max.ms"] = "300",
+        [NewQueueSettings.ExpiryKey] = random.Pick(["true", "true", "false"]),
+        [NewQueueSettings.TtlKey] = random.Pick(["-1", "-1", "-1", "-1", "2500"]),
     };
 }

@@ -5,7 +5,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// A queue that reads its own topic and those of the seed, with a producer of jobs, workers, and redrives. Not thread-safe.
+/// A queue that reads its own topic and those of the seed, with a producer of jobs, workers, redrives and cancellations. Not thread-safe.
 /// </summary>
 internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
 {
@@ -134,7 +134,39 @@ internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
             clients.Request(_link, clients.Any(), b => b.Queues.Describe([QueueMix.Queue], default), (_, _) => { });
         }
 
+        if (!clients.IsHealed && _random.Chance(_mix.Cancellations))
+        {
+            Cancel();
+        }
+
         Cluster.Scheduler.After(SimScheduler.Ms(200), Operate);
+    }
+
+    /// <summary>Cancels a few jobs of one partition, mostly unfinished ones.</summary>
+    private void Cancel()
+    {
+        Job[] candidates = [.. Checks.All.Where(job => !Checks.Of(job.Partition).MayBeFinished(job) || _random.Chance(0.05))];
+        if (candidates.Length == 0)
+        {
+            return;
+        }
+
+        TopicPartition partition = _random.Pick(candidates).Partition;
+        candidates = Array.FindAll(candidates, job => job.Partition == partition);
+        Job[] jobs = [.. Enumerable.Range(0, _random.Next(1, 4)).Select(_ => _random.Pick(candidates))];
+        foreach (Job job in jobs)
+        {
+            job.WasCancelSent = true;
+        }
+
+        long[] offsets = Array.ConvertAll(jobs, job => job.Offset);
+        clients.Request(_link, clients.Any(), b => b.Queues.Cancel(QueueMix.Queue, partition, offsets, default), (end, result) =>
+        {
+            foreach ((Job job, CancelOutcome outcome) in jobs.Zip(end == CallEnd.Responded && result.IsOk ? result.Value : []))
+            {
+                Checks.OnCancelled(job, outcome);
+            }
+        });
     }
 
     private byte[] NewBatch(int records, ProducerIdentity producer, int sequence)
@@ -143,12 +175,23 @@ internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
         long nowMs = SimTime.Begin.AddTicks(Cluster.Scheduler.NowTicks).ToUnixTimeMilliseconds();
         for (int i = 0; i < records; i++)
         {
-            string? due = _random.Next(20) switch { 0 => "soon", < 5 => $"{nowMs + _random.Between(-500, 3_000)}", _ => null };
+            string? due = _random.Next(20) switch { 0 => QueueRecords.NoTime, < 5 => SoonAfter(nowMs), _ => null };
+            string? expiry = _random.Next(40) switch
+            {
+                0 => QueueRecords.NoTime,
+                1 => ExpiresAtHeader.Never,
+                < 12 => SoonAfter(nowMs),
+                _ => null,
+            };
             byte[]? key = _random.Chance(0.15) ? null : [(byte)_random.Next(_mix.Keys)];
-            RecordHeader[] headers = due is null ? [] : [new RecordHeader("deliver-at", Encoding.UTF8.GetBytes(due))];
-            Invariant.Require(builder.TryAppend(1_000, key, Encoding.UTF8.GetBytes($"job {++_jobs,60}"), headers));
+            RecordHeader[] headers = [.. HeaderOf(DeliverAtHeader.Key, due), .. HeaderOf(ExpiresAtHeader.Key, expiry)];
+            Invariant.Require(builder.TryAppend(nowMs, key, Encoding.UTF8.GetBytes($"job {++_jobs,60}"), headers));
         }
 
         return builder.Finish(producer.Id, producer.Epoch, sequence).ToArray();
+
+        static RecordHeader[] HeaderOf(string key, string? text) => text is null ? [] : [new(key, Encoding.UTF8.GetBytes(text))];
     }
+
+    private string SoonAfter(long nowMs) => $"{nowMs + _random.Between(-500, 3_000)}";
 }

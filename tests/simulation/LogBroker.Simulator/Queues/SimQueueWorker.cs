@@ -135,6 +135,7 @@ internal sealed class SimQueueWorker(Clients clients, QueueChecks checks, int nu
             session = _sessions[(broker.Queues, identity)] = opened.Value;
         }
 
+        long fromMs = broker.Self.EarliestClockMs;
         WorkerResponse response = session.Send(settlements, fetch, CancellationToken.None);
         (QueueDelivery, List<LogRecord>)[] fetched;
         try
@@ -148,7 +149,7 @@ internal sealed class SimQueueWorker(Clients clients, QueueChecks checks, int nu
 
         IEnumerable<TopicPartition> led = broker.Cluster.PartitionsOf(broker.Queues.Find(QueueMix.Queue))
             .Where(hosted => hosted.Partition.Leader == broker.NodeId).Select(hosted => hosted.Name);
-        return new Response(broker.Self.WallClockMs, await response.Settled, fetched, [.. led]);
+        return new Response(new(fromMs, broker.Self.WallClockMs, 0), await response.Settled, fetched, [.. led]);
     }
 
     private void OnSettled((HeldJob Job, Settlement Settlement)[][] settled, Response response, long sentTicks)
@@ -177,6 +178,7 @@ internal sealed class SimQueueWorker(Clients clients, QueueChecks checks, int nu
         int received = 0;
         foreach ((QueueDelivery delivery, List<LogRecord> records) in response.Fetched)
         {
+            var expiresInMs = new Queue<long>(delivery.ExpiresInMs);
             foreach (AcquiredRange range in delivery.Ranges)
             {
                 clients.Cluster.Trace.Note(
@@ -188,7 +190,8 @@ internal sealed class SimQueueWorker(Clients clients, QueueChecks checks, int nu
                         SafeUntilTicks = SafeUntil(sentTicks),
                     };
                     LogRecord? record = records.Cast<LogRecord?>().FirstOrDefault(r => r!.Value.Offset.Value == offset);
-                    checks.OnDelivered(held, record, sentTicks, response.ClockMs);
+                    DeliveryTimes times = response.Times with { ExpiresInMs = delivery.ExpiresInMs is [] ? 0 : expiresInMs.Dequeue() };
+                    checks.OnDelivered(held, record, sentTicks, times);
                     _held.RemoveAll(earlier => (earlier.Partition, earlier.Offset) == (held.Partition, offset));
                     _held.Add(held);
                 }
@@ -205,5 +208,6 @@ internal sealed class SimQueueWorker(Clients clients, QueueChecks checks, int nu
     private long SafeUntil(long sentTicks) => sentTicks + SimScheduler.Ms(_mix.Config.LockMs - 1);
 
     private sealed record Response(
-        long ClockMs, Result<SettleOutcome[]>[] Settled, (QueueDelivery Delivery, List<LogRecord> Records)[] Fetched, TopicPartition[] Led);
+        DeliveryTimes Times, Result<SettleOutcome[]>[] Settled, (QueueDelivery Delivery, List<LogRecord> Records)[] Fetched,
+        TopicPartition[] Led);
 }

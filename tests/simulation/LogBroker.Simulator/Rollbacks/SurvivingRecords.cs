@@ -56,7 +56,7 @@ internal sealed class SurvivingRecords(SimCluster cluster, TopicChanges topics, 
     {
         Promise promise = partition.Name.Topic == QueueMix.Jobs ? Promise.None : Promise.Readable;
         bool isUnfinished = topics.IsInQueue(partition.Name) && queue!.Of(partition.Name) is { IsChecked: true } state
-            && !state.MayBeFinished(state.Jobs[record.Offset.Value]);
+            && state.Jobs[record.Offset.Value] is { WasCancelSent: false } job && !state.MayBeFinished(job);
         return isUnfinished ? promise | Promise.Delivered : promise;
     }
 }

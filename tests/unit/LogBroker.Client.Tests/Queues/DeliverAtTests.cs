@@ -37,6 +37,24 @@ public sealed class DeliverAtTests
         Assert.Equal("expires-at=1800000001000", TextOf(both with { DeliverAt = null }));
     }
 
+    [Theory]
+    [InlineData("2030-01-31T09:00:00Z", 0)]
+    [InlineData("2030-01-31T10:00:00+01:00", 0)]
+    [InlineData("2030-01-31T03:30-0530", 0)]
+    [InlineData("2030-01-31 09:00:00.250000+00:00", 250)] // Python's str()
+    [InlineData("2030-01-31 11:00:00+02", 0)] // PostgreSQL
+    [InlineData("2030-01-31T09:00:00.000000901Z", 1)] // Go and Java
+    [InlineData("2030-01-31t09:00:00,5z\n", 500)]
+    [InlineData("2030-01-31T09:00:00", null)]
+    [InlineData("2030-01-31", null)]
+    [InlineData("2030-02-30T09:00:00Z", null)]
+    [InlineData("1/2/2030 09:00 +01:00", null)]
+    public void A_date_is_read_only_as_ISO_8601_with_an_offset(string text, int? msAfterNine)
+    {
+        long? expected = new DateTimeOffset(2030, 1, 31, 9, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds() + msAfterNine;
+        Assert.Equal(expected, DeliverAtHeader.TryParse(Encoding.UTF8.GetBytes(text), out long ms) ? ms : null);
+    }
+
     private static string TextOf(ProducerRecord record) =>
         string.Join(' ', record.Headers!.Select(h => $"{h.Key}={Encoding.UTF8.GetString(h.Value!.Value.Span)}"));
 }
