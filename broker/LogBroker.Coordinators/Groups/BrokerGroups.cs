@@ -80,7 +80,7 @@ internal sealed class BrokerGroups(
 
         (TopicId[] topics, BrokerError?[] errors) = await CheckOffsets(offsets);
         return Array.Find(errors, e => e is not null) ?? await coordinators.Host.Call<Result<OffsetImport>>(
-            response => coordinator.Offsets.Import(group, offsets, topics, response), cancellation);
+            response => coordinator.MirroredOffsets.Import(group, offsets, topics, response), cancellation);
     }
 
     public async ValueTask<Result<StoredOffset[]>> FetchCommitted(

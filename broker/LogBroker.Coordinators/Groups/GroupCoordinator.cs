@@ -33,6 +33,7 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         _offsetWriter = new OffsetWriter(self, settings, runtime, groups);
         _transactions = new GroupTransactions(self, runtime, groups, _offsetWriter, router);
         Offsets = new GroupOffsets(self, settings, metrics, runtime, groups, _offsetWriter, _transactions);
+        MirroredOffsets = new MirroredOffsets(self, metrics, runtime, groups, _offsetWriter);
         Descriptions = new GroupDescriptions(self, runtime, groups, Offsets);
     }
 
@@ -49,6 +50,9 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
 
     /// <summary>Committed offsets. Thread-safe.</summary>
     public GroupOffsets Offsets { get; }
+
+    /// <summary>Offsets that a mirror copies. Thread-safe.</summary>
+    public MirroredOffsets MirroredOffsets { get; }
 
     /// <summary>Group descriptions for operators and metrics. Thread-safe.</summary>
     public GroupDescriptions Descriptions { get; }

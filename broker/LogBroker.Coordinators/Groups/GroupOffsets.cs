@@ -54,37 +54,6 @@ internal sealed class GroupOffsets(
         });
     }
 
-    /// <summary>Stores validated offsets that a mirror has copied, unless the group has moved to this cluster. Thread-safe.</summary>
-    public void Import(string id, IReadOnlyList<OffsetToStore> offsets, TopicId[] topics, Action<Result<OffsetImport>> response) =>
-        WhenAdmitted(id, transaction: null, error => response(error!), _ =>
-        {
-            CoordinatedGroup? group = groups.Find(id);
-            if (!topics.All(topic => groups.TopicOf(topic) is { Config.IsMirror: true }))
-            {
-                response(new BrokerError(ErrorCode.NotAMirror, "a topic was promoted while its offsets waited; nothing was stored"));
-            }
-            else if (group?.MembersCount > 0)
-            {
-                response(OffsetImport.GroupHasMembers);
-            }
-            else if (group is not null && group.Offsets.Values.Concat(group.PendingOffsets.All.Select(p => p.Entry)).Any(IsOwnMirrorCommit))
-            {
-                response(OffsetImport.GroupHasOwnCommits);
-            }
-            else if (group?.Pending.Count > 0)
-            {
-                group.Await(_ => Import(id, offsets, topics, response)); // a pending write may be the group's own commit
-            }
-            else
-            {
-                CommittedEntry? EntryOf(OffsetToStore offset, TopicId topic) =>
-                    new(offset.Offset, -1, offset.Metadata, self.WallClockMs, topic) { IsImported = true };
-                Store(
-                    id, admission: null, [.. offsets.Select((offset, i) => (offset.Partition, EntryOf(offset, topics[i])))],
-                    error => response(error is null ? OffsetImport.Stored : error));
-            }
-        });
-
     /// <summary>Fetches committed offsets. Thread-safe; responds on the partition's loop.</summary>
     public void Fetch(OffsetFetch fetch, Action<Result<StoredOffset[]>> response) =>
         runtime.Post(() => FetchNow(fetch, self.MonotonicMs + StableWaitMs, response));
@@ -190,10 +159,6 @@ internal sealed class GroupOffsets(
                 commit(null);
             }
         });
-
-    /// <summary>Commits from before a topic became a mirror do not count: the group has continued at the source since.</summary>
-    private bool IsOwnMirrorCommit(CommittedEntry entry) => !entry.IsImported
-        && groups.TopicOf(entry.Topic) is { Config.IsMirror: true } topic && entry.CommittedAtMs >= topic.MirrorChangedAtMs;
 
     private List<(TopicPartition, CommittedEntry?)> EntriesOf(IReadOnlyList<OffsetToStore> offsets, TopicId[] topics, BrokerError?[] errors)
     {

@@ -77,19 +77,6 @@ public sealed record OffsetCommit(string Group, string Member, int MemberEpoch, 
     public TransactionalWrite? Transaction { get; init; }
 }
 
-/// <summary>The result of storing offsets that a mirror has copied. The numbers are wire values.</summary>
-public enum OffsetImport
-{
-    /// <summary>All were stored.</summary>
-    Stored = 0,
-
-    /// <summary>None was stored, because the group has members.</summary>
-    GroupHasMembers = 1,
-
-    /// <summary>None was stored, because the group itself has committed an offset of a mirror topic.</summary>
-    GroupHasOwnCommits = 2,
-}
-
 /// <summary>A request for committed offsets.</summary>
 /// <param name="Group">The group.</param>
 /// <param name="Member">The member, or "".</param>
