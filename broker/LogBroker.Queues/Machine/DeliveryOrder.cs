@@ -18,8 +18,8 @@ internal sealed class DeliveryOrder(EntryTable entries, Dictionary<ulong, Parked
     private readonly Stack<MinHeap<long>> _spareHeaps = new();
     private readonly MinHeap<(long DueMs, long Offset)> _timers = new();
     private readonly MinHeap<long> _suspects = new();
-    private readonly MinHeap<long> _ready = new(); // may also have offsets that a lower one of their key has displaced since
-    private readonly HashSet<long> _postponed = []; // ready, but in neither heap
+    private readonly ReadyOffsets _ready = new(); // may also have offsets that a lower one of their key has displaced since
+    private readonly HashSet<long> _postponed = []; // ready, but neither in _ready nor in _suspects
     private int _cancelled; // since the last rebuild; the heaps may still have their offsets
 
     /// <summary>Ready entries that any worker can take.</summary>
@@ -55,14 +55,14 @@ internal sealed class DeliveryOrder(EntryTable entries, Dictionary<ulong, Parked
     /// <summary>Marks the entry that <see cref="Peek"/> has just returned as held.</summary>
     public void Take(ref QueueEntry entry)
     {
-        (entry.IsSuspect ? _suspects : _ready).Pop();
+        PopFirst(entry);
         entries.SetState(ref entry, Held);
     }
 
     /// <summary>Lets later entries pass the one that <see cref="Peek"/> has just returned. Its key still waits for it.</summary>
     public void Postpone(long offset)
     {
-        (entries[offset].IsSuspect ? _suspects : _ready).Pop();
+        PopFirst(entries[offset]);
         _postponed.Add(offset);
     }
 
@@ -71,7 +71,7 @@ internal sealed class DeliveryOrder(EntryTable entries, Dictionary<ulong, Parked
     {
         foreach (long offset in _postponed)
         {
-            (entries[offset].IsSuspect ? _suspects : _ready).Push(offset);
+            MakeReady(offset);
         }
 
         _postponed.Clear();
@@ -229,6 +229,25 @@ internal sealed class DeliveryOrder(EntryTable entries, Dictionary<ulong, Parked
     {
         ref QueueEntry entry = ref entries[offset];
         entries.SetState(ref entry, Ready);
-        (entry.IsSuspect ? _suspects : _ready).Push(offset);
+        if (entry.IsSuspect)
+        {
+            _suspects.Push(offset);
+        }
+        else
+        {
+            _ready.Push(offset);
+        }
+    }
+
+    private void PopFirst(in QueueEntry entry)
+    {
+        if (entry.IsSuspect)
+        {
+            _suspects.Pop();
+        }
+        else
+        {
+            _ready.Pop();
+        }
     }
 }

@@ -101,8 +101,7 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax, 
         long first = batch.BaseOffset.Value;
         long offset = Math.Max(from, batch.BaseOffset.Value);
         ulong sharedKey = config.Order == QueueOrder.Partition ? PartitionKey : 0;
-        bool needsTimes = RecordTimes.AreNeededBy(config);
-        bool needsRecords = config.Order == QueueOrder.Key || needsTimes || filter is not null
+        bool needsRecords = config.Order == QueueOrder.Key || RecordTimes.AreNeededBy(config) || filter is not null
             || batch.RecordsCount <= batch.LastOffsetDelta;
         if (needsRecords && RecordReader.TryOpen(bytes, InflationBounds.BytesMax, memory, out RecordReader reader) is null)
         {
@@ -121,7 +120,7 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax, 
                     if (offset < Next && Matches(record))
                     {
                         var scanned = new ScannedRecord(offset, key, 0, offset > first) { Failure = FailureOfFilter() };
-                        Add(needsTimes ? RecordTimes.AddTo(scanned, record, config) : scanned);
+                        Add(record.Headers.Count > 0 || config.TtlMs is not null ? RecordTimes.AddTo(scanned, record, config) : scanned);
                     }
 
                     offset++;
