@@ -101,6 +101,14 @@ public abstract class ParsedSchema
     public string? Check(ReadOnlySpan<byte> payload) => FindMismatch(payload, [], isInHeader: false)?.ToLine();
 
     /// <summary>
+    /// Checks a value without an id (G24). Returns null if it fits this schema, or an earlier JSON Schema that this one can read; otherwise
+    /// why it does not fit this one. All schemas share the limits of one check.
+    /// </summary>
+    /// <param name="payload">The whole value.</param>
+    /// <param name="earlier">The earlier versions. They are enumerated only until one accepts the value.</param>
+    public virtual string? CheckWithoutId(ReadOnlySpan<byte> payload, IEnumerable<ParsedSchema> earlier) => Check(payload);
+
+    /// <summary>
     /// The name from which Confluent's subject name strategies make a subject: the full name of the Avro type or of the record's Protobuf
     /// message, or the JSON Schema's title. Null if there is none. It allocates nothing.
     /// </summary>

@@ -20,7 +20,7 @@ internal static class SchemaTopicKeys
         Strategy("value", c => c.ValueSubjectStrategy, (c, v) => c with { ValueSubjectStrategy = v }),
         Flag("schema.content.validation",
             "true: a value must fit a schema of its subject, and so must a key that needs a schema id. Plain JSON must fit the subject's "
-            + "latest version, unless confluent.value.schema.validation requires an id.",
+            + "latest version or an earlier one that the latest can read, unless confluent.value.schema.validation requires an id.",
             c => c.ValidatesContent, (c, v) => c with { ValidatesContent = v }),
     ];
 

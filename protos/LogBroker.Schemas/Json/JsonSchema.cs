@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
@@ -17,6 +18,9 @@ internal sealed class JsonSchema : ParsedSchema
 
     /// <summary>Rules include those of all references, and are far larger than the text. So they are kept only to check values.</summary>
     private JsonRules? _rules;
+
+    /// <summary>Whether this schema can read an earlier one. Each pair is compared once, when a value first needs it.</summary>
+    private ConditionalWeakTable<JsonSchema, Lazy<bool>>? _reads;
 
     public JsonSchema(string text, SchemaReference[] references)
         : base(references)
@@ -53,6 +57,19 @@ internal sealed class JsonSchema : ParsedSchema
         catch (SchemaMismatchException e)
         {
             return e.Message;
+        }
+    }
+
+    public override string? CheckWithoutId(ReadOnlySpan<byte> payload, IEnumerable<ParsedSchema> earlier)
+    {
+        try
+        {
+            using JsonDocument document = JsonInput.Parse(WithoutByteOrderMark(payload));
+            return FindMismatchWithoutId(document.RootElement, earlier);
+        }
+        catch (SchemaMismatchException e)
+        {
+            return new Mismatch(e.Message).ToLine();
         }
     }
 
@@ -113,12 +130,56 @@ internal sealed class JsonSchema : ParsedSchema
     private static ReadOnlySpan<byte> WithoutByteOrderMark(ReadOnlySpan<byte> payload) =>
         payload.StartsWith(Encoding.UTF8.Preamble) ? payload[3..] : payload;
 
+    private static JsonValidator ValidatorOf(JsonElement value) => new(1_000_000 + (50L * JsonMarshal.GetRawUtf8Value(value).Length));
+
     /// <exception cref="SchemaMismatchException">The check exceeds a limit.</exception>
-    private Mismatch? Validate(JsonElement value)
+    private Mismatch? Validate(JsonElement value) => Validate(value, ValidatorOf(value));
+
+    private Mismatch? Validate(JsonElement value, JsonValidator validator)
     {
         _rules ??= JsonRulesParser.ParseForValues(_file);
-        return new JsonValidator(1_000_000 + (50L * JsonMarshal.GetRawUtf8Value(value).Length)).Check(_rules, value);
+        return validator.CheckAnew(_rules, value);
     }
+
+    /// <summary>A schema that cannot be applied, such as one with an invalid pattern, does not end the search among the others.</summary>
+    private Mismatch? TryValidate(JsonElement value, JsonValidator validator)
+    {
+        try
+        {
+            return Validate(value, validator);
+        }
+        catch (SchemaMismatchException e)
+        {
+            return new Mismatch(e.Message);
+        }
+    }
+
+    private string? FindMismatchWithoutId(JsonElement value, IEnumerable<ParsedSchema> earlier)
+    {
+        JsonValidator validator = ValidatorOf(value);
+        if (TryValidate(value, validator) is not { } mismatch)
+        {
+            return null;
+        }
+
+        foreach (JsonSchema version in earlier.OfType<JsonSchema>())
+        {
+            if (validator.IsExhausted)
+            {
+                return $"{mismatch.ToLine()} (the check reached its limit before all earlier versions were tried)";
+            }
+
+            if (version.TryValidate(value, validator) is null && Reads(version))
+            {
+                return null;
+            }
+        }
+
+        return mismatch.ToLine();
+    }
+
+    private bool Reads(JsonSchema writer) =>
+        LazyInitializer.EnsureInitialized(ref _reads).GetValue(writer, key => new Lazy<bool>(() => CheckReads(key).Count == 0)).Value;
 
     /// <summary>The reader reports malformed text only by an exception, so this allocates for such a record.</summary>
     private static bool IsJson(ReadOnlySpan<byte> payload)

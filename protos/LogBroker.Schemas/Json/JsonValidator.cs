@@ -16,6 +16,17 @@ internal sealed class JsonValidator(long steps, Deadline? deadline = null)
     private readonly List<Dictionary<string, JsonRules>?> _scopes = [];
     private long _stepsLeft = steps;
 
+    /// <summary>True once the steps or the time for patterns are used up, so that every further check fails.</summary>
+    public bool IsExhausted => _stepsLeft <= 0 || PatternTime.OnThisThread > _patternTimeMax;
+
+    /// <summary>Checks a whole value within what earlier checks have left of the limits, even if one of them has thrown.</summary>
+    /// <exception cref="SchemaMismatchException">The check exceeds a limit.</exception>
+    public Mismatch? CheckAnew(JsonRules rules, JsonElement value)
+    {
+        _scopes.Clear();
+        return Check(rules, value);
+    }
+
     /// <param name="rules">The schema.</param>
     /// <param name="value">The value.</param>
     /// <param name="evaluated">If the value fits, receives the names or indexes of its members that the schema has evaluated.</param>

@@ -8,6 +8,25 @@ namespace LogBroker.Schemas.Tests;
 /// <summary>The check of a record's content (G24).</summary>
 public sealed class CheckTests
 {
+    [Fact]
+    public void All_versions_share_the_limit_of_one_check_without_an_id()
+    {
+        const string Closed = """{"type":"object","additionalProperties":false,"properties":{"a":{}""";
+        static ParsedSchema Json(string text) => ParsedSchema.Parse(SchemaFormat.Json, text);
+        ParsedSchema latest = Json(Closed + ""","b":{"default":0}},"required":["b"]}""");
+        ParsedSchema fitting = Json(Closed + "}}");
+        ParsedSchema unreadable = Json("""{"type":"object"}""");
+        ParsedSchema invalid = Json("""{"patternProperties":{"(":{}}}""");
+        ParsedSchema failsLate = Json("""{"properties":{"a":{"items":{"type":"integer"}}}}""");
+        byte[] value = Encoding.UTF8.GetBytes($$"""{"a":[{{string.Join(',', Enumerable.Repeat(1, 1_000))}},"last"]}""");
+
+        Assert.Equal("b: the property is required", latest.CheckWithoutId(value, [unreadable, failsLate]));
+        Assert.Null(latest.CheckWithoutId(value, [unreadable, invalid, failsLate, fitting]));
+        Assert.StartsWith(
+            "b: the property is required (the check reached its limit",
+            latest.CheckWithoutId(value, [.. Enumerable.Repeat(failsLate, 2_000), fitting]));
+    }
+
     [Theory]
     [InlineData(SchemaFormat.Avro)]
     [InlineData(SchemaFormat.Protobuf)]

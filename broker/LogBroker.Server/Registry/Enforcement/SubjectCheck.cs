@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Schemas;
 using LogBroker.Server.Errors;
 using LogBroker.Server.Search;
 using LogBroker.Storage;
@@ -55,12 +56,20 @@ internal sealed class SubjectCheck(TopicInfo topic, bool isKey, SchemaCatalog ca
         _ => "",
     };
 
-    /// <summary>The version that plain JSON must fit; null unless the subject's latest version is a JSON Schema.</summary>
+    /// <summary>The version that plain JSON is checked against first; null unless the subject's latest version is a JSON Schema.</summary>
     private SchemaVersion? LatestJson => field ??=
         catalog.Subject(TopicSubject).Visible(includeDeleted: false).LastOrDefault() is { } latest
         && catalog.SchemaOf(latest).Schema.Definition.Format == SchemaFormat.Json
             ? latest
             : null;
+
+    /// <summary>The undeleted JSON Schemas before <see cref="LatestJson"/>, newest first. Running producers may still use them.</summary>
+    private SchemaDecoder[] EarlierJson => field ??=
+    [
+        .. catalog.Subject(TopicSubject).Visible(includeDeleted: false).Reverse().Skip(1)
+            .Where(version => catalog.SchemaOf(version).Schema.Definition.Format == SchemaFormat.Json)
+            .Select(version => decoders.Find(new SchemaId(version.Id))).OfType<SchemaDecoder>(),
+    ];
 
     /// <summary>Returns why a key or value is refused, or null.</summary>
     /// <param name="bytes">The key or value.</param>
@@ -102,9 +111,20 @@ internal sealed class SubjectCheck(TopicInfo topic, bool isKey, SchemaCatalog ca
             return NotParsed(new SchemaId(latest.Id));
         }
 
-        return parsed.Check(bytes) is { } mismatch
+        return parsed.CheckWithoutId(bytes, ParseEarlierJson()) is { } mismatch
             ? DoesNotFit($"version {latest.Version} of subject {TopicSubject}", mismatch)
             : null;
+    }
+
+    private IEnumerable<ParsedSchema> ParseEarlierJson()
+    {
+        foreach (SchemaDecoder decoder in EarlierJson)
+        {
+            if (decoder.Parse() is { } parsed)
+            {
+                yield return parsed;
+            }
+        }
     }
 
     private string? FindFaultByRecordName(KnownSchema schema, in SchemaFrame frame)

@@ -67,6 +67,21 @@ public sealed class EnforcementTests() : EnforcementScenario(nodes: 1)
     }
 
     [Fact]
+    public async Task G24_Plain_JSON_may_fit_an_undeleted_earlier_version_that_the_latest_reads()
+    {
+        const string Closed = """{"type":"object","additionalProperties":false,"properties":{"city":{"type":"string"}""";
+        await CreateAsync(Content);
+        await RegisterAsync("t-value", new(SchemaFormat.Json, Closed + "}}"));
+        await RegisterAsync(
+            "t-value", new(SchemaFormat.Json, Closed + ""","zip":{"type":"integer","default":0}},"required":["zip"]}"""), """{"zip":1}""");
+        Assert.Null(await RefusalOfAsync(Text(Oslo)));
+        Assert.Contains("version 2 of subject t-value: zip: the property is required", await RefusalOfAsync(Text("""{"city":1}""")));
+
+        await Site.RunAsync("schema delete t-value --version 1 --yes");
+        Assert.Contains("version 2 of subject t-value: zip: the property is required", await RefusalOfAsync(Text(Oslo)));
+    }
+
+    [Fact]
     public async Task G22_Keys_have_a_subject_of_their_own_and_an_id_may_be_in_a_header()
     {
         await CreateAsync("confluent.key.schema.validation=true");
