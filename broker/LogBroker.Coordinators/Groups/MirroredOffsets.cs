@@ -8,10 +8,10 @@ public enum OffsetImport
     /// <summary>All were stored.</summary>
     Stored = 0,
 
-    /// <summary>None was stored, because the group has members.</summary>
+    /// <summary>None was stored, because members of the group read one of the topics.</summary>
     GroupHasMembers = 1,
 
-    /// <summary>None was stored, because the group itself has committed an offset of a mirror topic.</summary>
+    /// <summary>None was stored, because the group itself has committed an offset of one of the topics.</summary>
     GroupHasOwnCommits = 2,
 }
 
@@ -19,7 +19,7 @@ public enum OffsetImport
 internal sealed class MirroredOffsets(
     LocalNode self, ClusterMetrics metrics, CoordinatorRuntime runtime, ServedGroups groups, OffsetWriter writer)
 {
-    /// <summary>Stores validated offsets that a mirror has copied, unless the group has moved to this cluster. Thread-safe.</summary>
+    /// <summary>Stores validated offsets that a mirror has copied, unless the group has moved here for one of their topics.</summary>
     public void Import(string id, IReadOnlyList<OffsetToStore> offsets, TopicId[] topics, Action<Result<OffsetImport>> response) =>
         runtime.Post(() =>
         {
@@ -32,11 +32,11 @@ internal sealed class MirroredOffsets(
             {
                 response(new BrokerError(ErrorCode.NotAMirror, "a topic was promoted while its offsets waited; nothing was stored"));
             }
-            else if (group?.MembersCount > 0)
+            else if (group?.MembersCount > 0 && offsets.Select(o => o.Partition.Topic).Distinct().Any(group.Subscriptions()))
             {
                 response(OffsetImport.GroupHasMembers);
             }
-            else if (group is not null && group.Offsets.Values.Concat(group.PendingOffsets.All.Select(p => p.Entry)).Any(IsOwnMirrorCommit))
+            else if (group is not null && HasOwnCommit(group, [.. topics]))
             {
                 response(OffsetImport.GroupHasOwnCommits);
             }
@@ -54,6 +54,10 @@ internal sealed class MirroredOffsets(
                 metrics.OffsetCommits.Add(offsets.Count);
             }
         });
+
+    private bool HasOwnCommit(CoordinatedGroup group, HashSet<TopicId> topics) => group.Offsets.Values
+        .Concat(group.PendingOffsets.All.Select(pending => pending.Entry))
+        .Any(entry => topics.Contains(entry.Topic) && IsOwnMirrorCommit(entry));
 
     /// <summary>Commits from before a topic became a mirror do not count: the group has continued at the source since.</summary>
     private bool IsOwnMirrorCommit(CommittedEntry entry) => !entry.IsImported

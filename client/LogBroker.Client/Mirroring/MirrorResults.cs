@@ -16,10 +16,10 @@ public enum MirrorCommitResult
     /// <summary>The offsets were stored.</summary>
     Stored = 0,
 
-    /// <summary>The group was left alone, because it has members in this cluster.</summary>
+    /// <summary>The group was left alone, because its members in this cluster read one of the topics.</summary>
     GroupHasMembers = 1,
 
-    /// <summary>The group was left alone, because it has committed an offset of a mirror topic since that topic became a mirror.</summary>
+    /// <summary>The group was left alone, because it has committed an offset of one of the topics since that became a mirror.</summary>
     GroupHasOwnCommits = 2,
 }
 

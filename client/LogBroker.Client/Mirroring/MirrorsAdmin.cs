@@ -58,7 +58,7 @@ public sealed class MirrorsAdmin
         return deletion.RunAsync(cancellationToken);
     }
 
-    /// <summary>Stores a group's offsets from the source with leader epoch -1, unless the group has moved to this cluster.</summary>
+    /// <summary>Stores a group's offsets from the source with leader epoch -1, unless it has moved here for one of the topics.</summary>
     public async Task<MirrorCommitResult> CommitOffsetsAsync(
         string group, IReadOnlyList<MirroredOffset> offsets, CancellationToken cancellationToken = default)
     {

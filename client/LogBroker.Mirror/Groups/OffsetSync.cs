@@ -9,8 +9,12 @@ namespace LogBroker.Mirror.Groups;
 /// <summary>The result of copying one group's offsets.</summary>
 /// <param name="Group">The group in the source.</param>
 /// <param name="Ahead">Names an offset after the target's end, or is null.</param>
-/// <param name="Note">Why nothing was copied, or null.</param>
-internal sealed record SyncedGroup(SourceGroup Group, MirrorNote? Ahead, MirrorNote? Note);
+/// <param name="Note">Why some or all offsets were not copied, or null.</param>
+internal sealed record SyncedGroup(SourceGroup Group, MirrorNote? Ahead, MirrorNote? Note)
+{
+    /// <summary>Describes each offset that was left alone, although the source's is ahead of it or the target has none.</summary>
+    public IReadOnlyList<string> Behind { get; init; } = [];
+}
 
 /// <summary>
 /// Copies committed offsets. An offset after the target's end is stored as that end until its records arrive: if the source is lost, the
@@ -18,6 +22,8 @@ internal sealed record SyncedGroup(SourceGroup Group, MirrorNote? Ahead, MirrorN
 /// </summary>
 internal sealed class OffsetSync(MirrorClusters clusters)
 {
+    private const int TopicsShownMax = 5;
+
     /// <summary>An unchanged offset is stored again at this age, so that it does not expire in the target.</summary>
     private static readonly TimeSpan RenewalAge = TimeSpan.FromMinutes(10);
 
@@ -59,25 +65,14 @@ internal sealed class OffsetSync(MirrorClusters clusters)
         var results = new ConcurrentBag<SyncedGroup>();
         await MirrorClusters.ForEachAsync(await ReadAsync(p => endOf(p) is not null, ct), async (read, token) =>
         {
-            MirrorNote? ahead = null;
-            List<MirroredOffset> offsets = [];
-            foreach (MirroredOffset offset in read.Offsets)
-            {
-                if (endOf(offset.Partition) is { } end)
-                {
-                    offsets.Add(offset with { Offset = Math.Min(offset.Offset, end) });
-                    ahead ??= offset.Offset <= end ? null
-                        : Note(read.Group.Id, $"it is at offset {offset.Offset} of {offset.Partition}, but the copy ends at {end}");
-                }
-            }
-
-            MirrorNote? note = read.Note ?? await CommitAsync(read.Group.Id, offsets, token) ?? await CopyFilterAsync(read.Group, token);
-            results.Add(new SyncedGroup(read.Group, note is null ? ahead : null, note));
+            results.Add(read.Note is null
+                ? await CopyAsync(read.Group, read.Offsets, endOf, token)
+                : new SyncedGroup(read.Group, Ahead: null, read.Note));
         }, ct);
         return [.. results.OrderBy(g => g.Group.Id, StringComparer.Ordinal)];
     }
 
-    /// <summary>Stores the offsets that have changed or are due for renewal. False if the group has moved to the target.</summary>
+    /// <summary>Stores the offsets that have changed or are due for renewal. False if the group has moved for one of the topics.</summary>
     public async Task<bool> StoreAsync(
         string group, IEnumerable<MirroredOffset> offsets, IReadOnlyList<GroupOffset> stored, CancellationToken ct)
     {
@@ -111,17 +106,84 @@ internal sealed class OffsetSync(MirrorClusters clusters)
         }
     }
 
-    private async Task<MirrorNote?> CommitAsync(string group, List<MirroredOffset> offsets, CancellationToken ct)
+    private async Task<SyncedGroup> CopyAsync(
+        SourceGroup group, MirroredOffset[] read, Func<TopicPartition, long?> endOf, CancellationToken ct)
     {
+        List<MirroredOffset> offsets = [];
+        List<(MirroredOffset Offset, long End)> capped = [];
+        foreach (MirroredOffset offset in read)
+        {
+            if (endOf(offset.Partition) is not { } end)
+            {
+                continue;
+            }
+
+            offsets.Add(offset with { Offset = Math.Min(offset.Offset, end) });
+            if (offset.Offset > end)
+            {
+                capped.Add((offset, end));
+            }
+        }
+
+        IReadOnlyList<GroupOffset> stored;
+        SortedSet<string> moved;
         try
         {
-            return await StoreAsync(group, offsets, await clusters.Target.Groups.GetCommittedAsync(group, ct), ct)
-                ? null
-                : Note(group, "it has members or commits of its own in the target, so its offsets are no longer copied");
+            stored = await clusters.Target.Groups.GetCommittedAsync(group.Id, ct);
+            moved = await StoreByTopicAsync(group.Id, offsets, stored, ct);
         }
         catch (Exception e) when (e.IsRefusedInput())
         {
-            return Note(group, "the target refuses its offsets: " + e.Message, isError: true);
+            return new SyncedGroup(group, Ahead: null, Note(group.Id, "the target refuses its offsets: " + e.Message, isError: true));
+        }
+
+        MirrorNote? ahead = capped.Where(c => !moved.Contains(c.Offset.Partition.Topic))
+            .Select(c => Note(group.Id, $"it is at offset {c.Offset.Offset} of {c.Offset.Partition}, but the copy ends at {c.End}"))
+            .FirstOrDefault();
+        if (moved.Count == 0)
+        {
+            return new SyncedGroup(group, ahead, await CopyFilterAsync(group, ct));
+        }
+
+        string shown = string.Join(", ", moved.Take(TopicsShownMax)) + (moved.Count > TopicsShownMax ? " and others" : "");
+        MirrorNote note = Note(group.Id, $"it reads or has committed {shown} in the target, so its offsets there are no longer copied");
+        string[] behind = [.. FindBehind(offsets.Where(o => moved.Contains(o.Partition.Topic)), stored)];
+        return new SyncedGroup(group, ahead, note) { Behind = behind };
+    }
+
+    /// <summary>Returns the topics for which the group has moved to the target, which refuses a request that has one of them.</summary>
+    private async Task<SortedSet<string>> StoreByTopicAsync(
+        string group, List<MirroredOffset> offsets, IReadOnlyList<GroupOffset> stored, CancellationToken ct)
+    {
+        var moved = new SortedSet<string>(StringComparer.Ordinal);
+        if (await StoreAsync(group, offsets, stored, ct))
+        {
+            return moved;
+        }
+
+        ILookup<string, GroupOffset> storedByTopic = stored.ToLookup(o => o.Topic);
+        foreach (IGrouping<string, MirroredOffset> topic in offsets.GroupBy(o => o.Partition.Topic))
+        {
+            if (!await StoreAsync(group, topic, [.. storedByTopic[topic.Key]], ct))
+            {
+                moved.Add(topic.Key);
+            }
+        }
+
+        return moved;
+    }
+
+    private static IEnumerable<string> FindBehind(IEnumerable<MirroredOffset> offsets, IReadOnlyList<GroupOffset> stored)
+    {
+        Dictionary<TopicPartition, long> targets = stored.ToDictionary(o => new TopicPartition(o.Topic, o.Partition), o => o.Offset);
+        foreach (MirroredOffset offset in offsets)
+        {
+            long target = targets.GetValueOrDefault(offset.Partition, -1);
+            if (target < offset.Offset)
+            {
+                string inTarget = target < 0 ? "has none" : $"at {target}";
+                yield return $"it is at offset {offset.Offset} of {offset.Partition} in the source, but {inTarget} in the target";
+            }
         }
     }
 }

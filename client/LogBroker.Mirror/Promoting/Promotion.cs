@@ -18,6 +18,8 @@ internal sealed class Promotion(MirrorClusters clusters)
     private const string Refused = "nothing was promoted";
     private const string CatchUpHint = "stop the source's producers, let 'mirror run' catch up, and repeat this command";
     private const string LateWritesHint = "stop the source's producers, and produce those records to the target again";
+    private const string BehindHint = "stop the group in both clusters, and give it the source's offsets with 'logbroker group reset "
+        + "GROUP TOPIC --to PARTITION=OFFSET --apply'; or keep the target's offsets, by leaving the group out of --groups";
 
     private readonly ConcurrentDictionary<TopicPartition, TargetLog> _logs = [];
 
@@ -117,9 +119,13 @@ internal sealed class Promotion(MirrorClusters clusters)
     {
         SyncedTopic[] topics = await new TopicSync(clusters).RunAsync(listing, ct);
         SyncedGroup[] groups = await new OffsetSync(clusters).RunAsync(p => _logs.GetValueOrDefault(p)?.End, ct);
-        MirrorNote[] notes = [.. topics.SelectMany(t => t.Notes), .. groups.Select(g => g.Note ?? g.Ahead).OfType<MirrorNote>()];
+        MirrorNote[] notes = [.. topics.SelectMany(t => t.Notes), .. groups.SelectMany(g => new[] { g.Note, g.Ahead }).OfType<MirrorNote>()];
         ThrowIfAny(
             Refused, notes.Where(n => n.IsError).Select(n => $"{n.Subject}: {n.Text}"), "fix that, or narrow --topics or --groups");
+        ThrowIfAny(
+            Refused + ", because groups that already read or have committed these topics in the target would not continue where they are",
+            groups.SelectMany(g => g.Behind, (g, text) => $"group {ShownValue.Of(g.Group.Id)}: {text}"),
+            BehindHint);
         Warn(notes.Concat(groups.Where(g => g is { Note: null, Group.State: not ("" or "Empty" or "Dead") })
             .Select(g => OffsetSync.Note(g.Group.Id, "it still has members in the source; their later commits are not copied"))));
     }

@@ -35,6 +35,20 @@ public sealed class MirrorOffsetTests
     }
 
     [Fact]
+    public async Task MembersAndCommitsOfAnotherTopicDoNotEndTheCopy()
+    {
+        await using TestBroker node = await OpenWithRecords();
+        await node.Create("other", 1, Key);
+        Assert.Equal(OffsetImport.Stored, (await Copy(node, 40)).Value);
+        await node.Broker.Groups.CommitOk("g", "other", 0, 0);
+        Assert.Equal(OffsetImport.Stored, (await Copy(node, 50)).Value);
+        new TestMember(node.Broker.Groups, "g", "member").Join("other");
+        node.Pump();
+        Assert.Equal(OffsetImport.Stored, (await Copy(node, 60)).Value);
+        Assert.Equal(60, await node.Broker.Groups.Committed("g", "m", 0));
+    }
+
+    [Fact]
     public async Task APromotionEndsTheCopyAndAFailbackReplacesOldCommits()
     {
         await using TestBroker node = await OpenWithRecords();
