@@ -46,7 +46,7 @@ public static class DefaultKeys
     private static readonly string[] OfTopicsOnly =
     [
         TopicConfigKeys.MirrorSource, TopicConfigKeys.MirrorOrigins, TopicConfigKeys.RetentionQueues, "search.index",
-        TopicConfigKeys.MisplacedKeys, TopicConfigKeys.InheritedRetention, TopicConfigKeys.DeadLetters,
+        TopicConfigKeys.MisplacedKeys, TopicConfigKeys.InheritedRetention, TopicConfigKeys.DeadLetters, TopicConfigKeys.PromotedFrom,
         ArchiveTopicKeys.Enable, ArchiveTopicKeys.DeleteOnDisable, "remote.log.copy.disable",
         "follower.replication.throttled.replicas", "leader.replication.throttled.replicas",
         .. SchemaTopicKeys.All.Select(key => key.Key),

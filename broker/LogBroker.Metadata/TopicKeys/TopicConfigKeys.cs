@@ -72,6 +72,9 @@ public static class TopicConfigKeys
     /// <summary>The key that lists a topic's ids in the clusters that it was mirrored from.</summary>
     public const string MirrorOrigins = "mirror.origins";
 
+    /// <summary>The key that names the cluster that a topic mirrored until its promotion. Version 0.6.0 keeps and ignores it.</summary>
+    public const string PromotedFrom = "mirror.promoted.from";
+
     /// <summary>The key that marks a topic that got more partitions while it had records. Version 0.6.0 keeps and ignores it.</summary>
     public const string MisplacedKeys = "table.keys.misplaced";
 
@@ -175,6 +178,10 @@ public static class TopicConfigKeys
             "The topic's ids in the clusters that logbroker mirror has copied it from, separated by commas. Dead letters and the progress "
             + "of redrives and replays name these ids.",
             MirrorOriginsCharsMax, c => c.MirrorOrigins, (c, v) => c with { MirrorOrigins = v }),
+        Identifier(PromotedFrom,
+            "The id of the cluster that the topic mirrored until its promotion. A mirror of that cluster that selects the topic creates no "
+            + "topic and adds no ACL. Removing mirror.source sets it, and setting mirror.source removes it.",
+            Limits.MirrorSourceCharsMax, c => c.PromotedFrom, (c, v) => c with { PromotedFrom = v }),
         Choice(RetentionQueues,
             "wait: retention deletes no record that a queue has not finished. ignore: it does. auto: only a default time limit waits, and "
             + "only for queues with a dead-letter topic.",
@@ -214,7 +221,8 @@ public static class TopicConfigKeys
     public static IEnumerable<TopicConfigKey> Optional => ListedOnlyWhenSet.Where(k => !IsState(k.Key));
 
     /// <summary>True for the keys that the broker or <c>logbroker mirror</c> sets.</summary>
-    public static bool IsState(string key) => key is MirrorSource or MirrorOrigins or MisplacedKeys or InheritedRetention or DeadLetters;
+    public static bool IsState(string key) =>
+        key is MirrorSource or MirrorOrigins or PromotedFrom or MisplacedKeys or InheritedRetention or DeadLetters;
 
     /// <summary>
     /// The effective configuration of <paramref name="overrides"/> on top of <paramref name="defaults"/>. All problems are reported

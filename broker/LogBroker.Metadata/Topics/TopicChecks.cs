@@ -52,6 +52,7 @@ internal static class TopicChecks
         }
 
         var overrides = command.Config.ToDictionary();
+        UpdatePromotionMark(overrides, sourceBefore: "");
         Result<TopicConfig> config = TopicConfigKeys.Resolve(defaults.Topic, overrides);
         bool mayBeArchived = config is { IsOk: true, Value: { IsCompacted: false, Durability: TopicDurability.Fsync } };
         if (defaults.ArchivesNewTopics && mayBeArchived && overrides.TryAdd(ArchiveTopicKeys.Enable, "true"))
@@ -116,6 +117,7 @@ internal static class TopicChecks
             overrides[key] = value;
         }
 
+        UpdatePromotionMark(overrides, topic.Config.MirrorSource);
         Result<TopicConfig> config = TopicConfigKeys.Resolve(defaults, overrides);
         if (!config.IsOk)
         {
@@ -242,6 +244,19 @@ internal static class TopicChecks
         return null;
 
         static BrokerError Invalid(string message) => new(ErrorCode.InvalidArgument, message);
+    }
+
+    /// <summary>Marks a topic that ceases to be a mirror with its source's cluster id. A mirror topic never has that mark.</summary>
+    private static void UpdatePromotionMark(Dictionary<string, string> overrides, string sourceBefore)
+    {
+        if (overrides.GetValueOrDefault(TopicConfigKeys.MirrorSource, "").Length > 0)
+        {
+            overrides.Remove(TopicConfigKeys.PromotedFrom);
+        }
+        else if (sourceBefore.Length > 0)
+        {
+            overrides[TopicConfigKeys.PromotedFrom] = sourceBefore.Split('/')[0];
+        }
     }
 
     /// <summary>Normalizes overrides, so that equivalent requests compare equal.</summary>

@@ -111,6 +111,9 @@ public sealed record TopicConfig
     /// <summary>mirror.origins: the ids that the topic has in the clusters that it was mirrored from, separated by commas.</summary>
     public string MirrorOrigins { get; init; } = "";
 
+    /// <summary>mirror.promoted.from: the id of the cluster that the topic mirrored until its promotion, or empty.</summary>
+    public string PromotedFrom { get; init; } = "";
+
     /// <summary>table.keys.misplaced: true if partitions were added while the topic had records, so that keys map to others.</summary>
     public bool HasMisplacedKeys { get; init; }
 

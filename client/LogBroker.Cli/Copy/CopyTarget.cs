@@ -118,7 +118,7 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
         // So is schema enforcement, because the records' schemas are not registered under the subjects of the new topic.
         ILookup<bool, TopicConfigEntry> isCopied = source.Config
             .Where(c => !EnforcesSchemas(c))
-            .Where(c => c.Key is not (MirrorsAdmin.SourceKey or MirrorsAdmin.OriginsKey))
+            .Where(c => c.Key is not (MirrorsAdmin.SourceKey or MirrorsAdmin.OriginsKey or MirrorsAdmin.PromotedFromKey))
             .Where(c => c.Key != MisplacedRecords.ConfigKey || KeepsPartitions)
             .Where(c => c.Origin == ConfigOrigin.Topic || (c.Origin is ConfigOrigin.Broker or ConfigOrigin.Cluster && !isSameCluster))
             .ToLookup(c => c.Key is not (TargetLimits.TypeKey or TargetLimits.BeforeKey));

@@ -127,6 +127,12 @@ internal sealed class MirrorRunCommand
             }
 
             Report(context, run.Status, isInterrupted: false);
+            if (run.IsPromoted)
+            {
+                context.Info("the mirror ends, because its topics were promoted; to copy others, leave these out with --exclude-topics");
+                return ExitCode.Ok;
+            }
+
             return CheckComplete(run.Status);
         }, ct);
     }

@@ -18,6 +18,9 @@ public sealed class MirrorsAdmin
     /// <summary>The topic key that lists a topic's ids in the clusters that it was mirrored from. It stays after the promotion.</summary>
     public const string OriginsKey = "mirror.origins";
 
+    /// <summary>The topic key that a promotion sets to the source's cluster id: <see cref="SourceKey"/> up to its first slash.</summary>
+    public const string PromotedFromKey = "mirror.promoted.from";
+
     private readonly BrokerCalls _calls;
     private readonly MetadataCache _metadata;
 

@@ -29,7 +29,11 @@ internal sealed class MirrorRun : IAsyncDisposable
     private readonly SyncJob _offsets;
     private readonly SyncJob _access;
     private readonly SyncJob _report;
+    private readonly TaskCompletionSource _allPromoted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private SyncedGroup[] _groups = [];
+
+    /// <summary>See <see cref="TopicListing.PromotedTopic"/>. It is kept, so that this topic too stays deleted if it is.</summary>
+    private volatile string? _promotedTopic;
     private bool _mayConvert;
 
     public MirrorRun(MirrorClusters clusters)
@@ -57,7 +61,13 @@ internal sealed class MirrorRun : IAsyncDisposable
         _pipeline.Records,
         _pipeline.Bytes);
 
-    /// <summary>Copies until cancelled, or until each partition has caught up or stopped. Only the first contact is not retried.</summary>
+    /// <summary>True once some selected topics were promoted and no mirror topic is left, which ends the run.</summary>
+    public bool IsPromoted => _allPromoted.Task.IsCompleted;
+
+    /// <summary>
+    /// Copies until cancelled, until <see cref="IsPromoted"/>, or until each partition has caught up or stopped. Only the first contact is
+    /// not retried.
+    /// </summary>
     public async Task RunAsync(bool untilCaughtUp, CancellationToken ct)
     {
         TopicListing listing = await TopicListing.ReadAsync(_clusters, ct);
@@ -67,6 +77,11 @@ internal sealed class MirrorRun : IAsyncDisposable
         }
 
         await _topics.CompleteAsync(ct);
+        if (IsPromoted)
+        {
+            return;
+        }
+
         await _access.CompleteAsync(ct);
         await _schemas.CompleteAsync(ct);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
@@ -75,11 +90,17 @@ internal sealed class MirrorRun : IAsyncDisposable
             _topics.RepeatAsync(5, stop.Token), _offsets.RepeatAsync(1, stop.Token), _access.RepeatAsync(15, stop.Token),
             _schemas.RepeatAsync(_schemaSync.IsCostly ? 150 : 1, stop.Token), _queues.RepeatAsync(1, stop.Token),
             _report.RepeatAsync(1, stop.Token), untilCaughtUp ? WaitUntilCaughtUpAsync(stop.Token) : RefreshLagLoopAsync(stop.Token),
+            _allPromoted.Task.WaitAsync(stop.Token),
         ];
         Task first = await Task.WhenAny(tasks);
         await stop.CancelAsync();
         await Task.WhenAll(tasks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await first;
+        if (IsPromoted)
+        {
+            return;
+        }
+
         await _offsets.CompleteAsync(ct);
         await _queues.CompleteAsync(ct);
         await _report.CompleteAsync(ct);
@@ -110,6 +131,8 @@ internal sealed class MirrorRun : IAsyncDisposable
     private async Task<IEnumerable<MirrorNote>> SyncTopicsAsync(CancellationToken ct)
     {
         TopicListing listing = await TopicListing.ReadAsync(_clusters, ct);
+        _promotedTopic ??= listing.PromotedTopic;
+        listing = listing with { PromotedTopic = _promotedTopic };
         SyncedTopic[] topics = await new TopicSync(_clusters, convertsExisting: _mayConvert).RunAsync(listing, ct);
         _mayConvert = false; // a topic that is promoted from now on stays promoted
 
@@ -139,6 +162,11 @@ internal sealed class MirrorRun : IAsyncDisposable
             {
                 _partitions.GetOrAdd(partition, _ => new PartitionCopy(_pipeline, pair, partition));
             }
+        }
+
+        if (listing is { PromotedTopic: not null, HasMirrorTopics: false })
+        {
+            _allPromoted.TrySetResult();
         }
 
         return listing.Notes.Concat(topics.Length > 0

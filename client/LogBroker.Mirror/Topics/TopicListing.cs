@@ -13,6 +13,15 @@ internal sealed record TopicListing(string TargetClusterId, IReadOnlyList<TopicP
     /// <summary>Kafka's index of its tiered storage, which it does not mark as internal.</summary>
     private const string RemoteLogMetadata = "__remote_log_metadata";
 
+    /// <summary>
+    /// A selected topic that was promoted from this source, or null. What the target lacks may then have been deleted on purpose.
+    /// Always null for a mirror that converts topics, because its operator wants the source's state back.
+    /// </summary>
+    public string? PromotedTopic { get; init; }
+
+    /// <summary>True if a selected topic mirrors this source, even one that the source no longer lists.</summary>
+    public bool HasMirrorTopics { get; init; }
+
     public static async Task<TopicListing> ReadAsync(MirrorClusters clusters, CancellationToken ct)
     {
         SourceMetadata source = await clusters.GetSourceMetadataAsync(ct);
@@ -30,11 +39,16 @@ internal sealed record TopicListing(string TargetClusterId, IReadOnlyList<TopicP
                 .OrderBy(t => t.Name, StringComparer.Ordinal)
                 .Select(t => new TopicPair(source.ClusterId, t, targets.GetValueOrDefault(t.Name))),
         ];
-        IEnumerable<MirrorNote> notes = targets.Values.ExceptBy(pairs.Select(p => p.Name), t => t.Name)
-            .Where(t => t.Mirror is { } mirror && MirrorSourceId.ClusterOf(mirror.Source) == source.ClusterId)
+        TopicDescription[] mirrors =
+            [.. targets.Values.Where(t => t.Mirror is { } mirror && MirrorSourceId.ClusterOf(mirror.Source) == source.ClusterId)];
+        IEnumerable<MirrorNote> notes = mirrors.ExceptBy(pairs.Select(p => p.Name), t => t.Name)
             .Select(t => new MirrorNote(
                 "topic " + t.Name, "the source no longer lists it; the copy stays until you delete it, or promote it with --force"));
-        return new TopicListing(targetId, pairs, [.. notes]);
+        return new TopicListing(targetId, pairs, [.. notes])
+        {
+            PromotedTopic = clusters.Options.ConvertsExisting ? null : MirrorSourceId.FindPromoted(targets.Values, source.ClusterId),
+            HasMirrorTopics = mirrors.Length > 0,
+        };
     }
 
     /// <summary>Returns this listing, and fails if it is empty.</summary>

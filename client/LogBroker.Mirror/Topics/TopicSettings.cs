@@ -24,7 +24,7 @@ internal static class TopicSettings
     [
         MirrorsAdmin.SourceKey, "leader.replication.throttled.replicas", "follower.replication.throttled.replicas",
         "message.format.version", "message.downconversion.enable", ArchiveAdmin.EnableKey, "remote.log.copy.disable",
-        "remote.log.delete.on.disable", "local.retention.ms", "local.retention.bytes", InheritedKey,
+        "remote.log.delete.on.disable", "local.retention.ms", "local.retention.bytes", InheritedKey, MirrorsAdmin.PromotedFromKey,
     ];
 
     /// <summary>

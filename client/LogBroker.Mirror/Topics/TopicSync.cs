@@ -39,7 +39,7 @@ internal sealed class TopicSync(MirrorClusters clusters, bool validateOnly = fal
             try
             {
                 IReadOnlyList<SourceSetting> settings = TopicSettings.WithNewerKeys(configs[pair.Name].Settings);
-                results[pair.Name] = FindObstacle(pair, configs[pair.Name], listing.TargetClusterId) is { } obstacle
+                results[pair.Name] = FindObstacle(pair, configs[pair.Name], listing) is { } obstacle
                     ? Failed(pair, obstacle)
                     : await SyncAsync(pair, TopicSettings.WithOrigin(settings, pair), token);
             }
@@ -59,11 +59,17 @@ internal sealed class TopicSync(MirrorClusters clusters, bool validateOnly = fal
     private static SyncedTopic Failed(TopicPair pair, string why) => new(
         pair, pair.IsMirrored ? TopicAction.Continue : TopicAction.Skip, new Dictionary<string, string>(), [pair.Note(why, isError: true)]);
 
-    private string? FindObstacle(TopicPair pair, SourceTopicConfig config, string targetClusterId)
+    private string? FindObstacle(TopicPair pair, SourceTopicConfig config, TopicListing listing)
     {
         KafkaError error = pair.Source.Error != KafkaError.None ? pair.Source.Error : config.Error;
         bool mirrorsTarget = config.Settings.Any(
-            s => s is { Name: MirrorsAdmin.SourceKey, Value: { } id } && MirrorSourceId.ClusterOf(id) == targetClusterId);
+            s => s is { Name: MirrorsAdmin.SourceKey, Value: { } id } && MirrorSourceId.ClusterOf(id) == listing.TargetClusterId);
+        if (pair.Target is null && listing.PromotedTopic is { } promoted)
+        {
+            return $"it is not created, because topic {promoted} was promoted from this source, and this one may have been deleted since; "
+                + "to copy it, leave out the promoted topics with --exclude-topics";
+        }
+
         if (error == KafkaError.TopicAuthorizationFailed)
         {
             return "the source's user lacks the permission DescribeConfigs on it";

@@ -26,6 +26,7 @@ internal static class KafkaTopicConfigs
     /// <summary>Tools that reconcile topics with a specification delete the topic's own settings, and MirrorMaker copies them.</summary>
     private static KafkaConfigSource SourceOf(TopicConfigKey key) =>
         key.Key is TopicConfigKeys.MisplacedKeys or TopicConfigKeys.InheritedRetention or TopicConfigKeys.DeadLetters
+            or TopicConfigKeys.PromotedFrom
             ? KafkaConfigSource.StaticBroker
             : KafkaConfigSource.Topic;
 

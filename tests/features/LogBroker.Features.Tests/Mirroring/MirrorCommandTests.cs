@@ -38,6 +38,21 @@ public sealed class MirrorCommandTests : TwoClusters
         await FailAsync("verify east:9092", 9, "orders/0 differs: at offset 3, the records have different values");
     }
 
+    [Fact]
+    public async Task A_mirror_whose_topics_are_promoted_exits_with_0_and_names_what_it_leaves_out()
+    {
+        await SucceedAsync("mirror run east:9092 -s west:7070 --until-caught-up");
+        await SucceedAsync("mirror promote --force --yes -s west:7070");
+        await SucceedAsync("topic create later -s east:7070");
+        string messages = (await SucceedAsync("mirror run east:9092 -s west:7070")).Error;
+        Assert.Matches("error: topic later: it is not created.*--exclude-topics", messages);
+        Assert.Contains("its topics were promoted", messages);
+
+        await SucceedAsync("topic copy orders copied -s west:7070");
+        Assert.Contains("mirror.promoted.from", (await SucceedAsync("topic describe orders -o json -s west:7070")).Output);
+        Assert.DoesNotContain("mirror.promoted.from", (await SucceedAsync("topic describe copied -o json -s west:7070")).Output);
+    }
+
     private async Task FailAsync(string line, int exitCode, string message)
     {
         CliRun run = await RunAsync($"mirror {line} -s west:7070");

@@ -102,7 +102,7 @@ public sealed class MirrorGuideTests : TwoClusters
         foreach ((Task<CliRun> running, CancellationTokenSource ctrlC) in _mirrors)
         {
             await ctrlC.CancelAsync();
-            Assert.Contains("the same command resumes the copy", (await running).MustSucceed().Error);
+            Assert.Matches("the same command resumes the copy|its topics were promoted", (await running).MustSucceed().Error);
         }
 
         _mirrors.Clear();

@@ -129,10 +129,18 @@ internal sealed class RunningMirror : IAsyncDisposable
     /// <summary>Waits until the ends of all partitions add up to a number.</summary>
     public Task UntilEndAsync(long end) => UntilAsync(s => s.Partitions.Sum(p => p.End) == end);
 
+    /// <summary>Waits until the mirror ends by itself, because its topics were promoted.</summary>
+    public async Task UntilPromotedAsync(CancellationToken deadline)
+    {
+        await _running.WaitAsync(deadline);
+        Assert.True(_run.IsPromoted);
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _running);
+        Exception? end = await Xunit.Record.ExceptionAsync(() => _running);
+        Assert.True(end is OperationCanceledException || (end is null && _run.IsPromoted), $"the mirror ended with: {end}");
         await _run.DisposeAsync();
     }
 }

@@ -138,6 +138,7 @@ public sealed class MirrorTopicTests : MirrorScenario
         await UntilMessageAsync("an ACL of the target still refuses all producers");
         await Target.Access.DeleteRulesAsync(new AccessRuleFilter { Permission = AccessPermission.Deny });
         Source.Create("payments");
+        Options = Options with { IncludesTopic = topic => topic == "payments" };
         await CopyAsync();
         Assert.Equal(AccessPermission.Allow, Assert.Single(await Target.Access.ListRulesAsync()).Permission);
     }
