@@ -83,7 +83,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
             self, logs, peers, threads, directory, _changes, cluster, controller, () => _metadata.Start(null, default), defaults);
         var loads = new LeaderLoads(self, peers, cluster, watches);
         _topics = new TopicCommands(self, peers, threads, directory, _changes, cluster, controller, watches, loads.HasRecords);
-        Access = new AccessCommands(cluster, controller);
+        Access = new AccessCommands(cluster, controller, Features);
         _leaderships = new Leaderships(self, peers, cluster, controller, watches);
 
         // Messages between nodes. A request for a feature or an internal topic gets no response: its sender watches the metadata.

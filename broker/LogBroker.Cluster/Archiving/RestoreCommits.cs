@@ -28,6 +28,11 @@ internal sealed class RestoreCommits(
             error ??= await node.Features.CommitUnderLock(ClusterFeature.Snapshots);
         }
 
+        if (!source.State.Access.MirrorSources.IsEmpty)
+        {
+            error ??= await node.Features.CommitUnderLock(ClusterFeature.MirroredAcls);
+        }
+
         RestoreProgress progress = State.Archive.Restore?.Clone() ?? new() { SourceClusterId = source.Id };
         progress.StoreId = storeId.ToBytes();
         progress.SourceMetadataEnd = source.MetadataEnd.Value;
@@ -71,7 +76,7 @@ internal sealed class RestoreCommits(
         IEnumerable<AccessChange> others =
         [
             .. decoyKey,
-            .. old.Rules.All.OrderBy(rule => rule.Permission != AccessPermission.Deny).Select(rule => new AccessChange.OfRule(rule, true)),
+            .. old.Rules.All.OrderBy(rule => rule.Permission != AccessPermission.Deny).SelectMany(old.AdditionsOf),
             .. old.Quotas.Select(quota => new AccessChange.OfQuota(quota.Key.Entity, quota.Key.Key, quota.Value)),
         ];
         BrokerError? error = null;

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Metadata;
 
 /// <summary>Changes users, ACLs and quotas through the controller. Thread-safe.</summary>
-internal sealed class AccessCommands(ClusterView cluster, Controller controller) : IAccess
+internal sealed class AccessCommands(ClusterView cluster, Controller controller, ClusterFeatures features) : IAccess
 {
     private const int DecoyKeyBytes = 32;
 
@@ -49,13 +49,34 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller)
             return invalid;
         }
 
+        if (CheckNotPromoted(changes) is { } promoted)
+        {
+            return promoted;
+        }
+
         AccessState after = State.With(changes);
+        int rules = after.Rules.Count + after.MirrorSources.Values.Sum(sources => sources.Count - 1); // each source is stored with the ACL
         (int Count, string What)[] sizes =
-            [(after.Rules.Count, "access rules"), (after.Credentials.Count, "credentials"), (after.Quotas.Count, "quotas")];
+            [(rules, "access rules"), (after.Credentials.Count, "credentials"), (after.Quotas.Count, "quotas")];
         return sizes.Max() is { Count: > AccessChecks.EntriesMax } most
             ? new BrokerError(
                 ErrorCode.LimitExceeded, $"there would be {most.Count} {most.What}, at most {AccessChecks.EntriesMax} are allowed")
             : changes;
+    }
+
+    /// <summary>After a promotion, this cluster's clients depend on the ACLs, while the source may be cleared out.</summary>
+    private BrokerError? CheckNotPromoted(AccessChange[] changes)
+    {
+        IEnumerable<string> sources = changes.OfType<AccessChange.OfRule>().Where(change => !change.IsAdded)
+            .Select(change => change.MirrorSource).OfType<string>().Distinct();
+        bool HasPromotedTopic(string source) =>
+            cluster.Metadata.State.Catalog.Topics.Any(topic => !topic.Config.IsMirror && topic.Config.PromotedFrom == source);
+        return sources.FirstOrDefault(HasPromotedTopic) is { } promoted
+            ? new BrokerError(
+                ErrorCode.NotAMirror,
+                $"mirror_source {ShownValue.Of(promoted)}: a topic was promoted from that cluster, so its mirror removes no ACL; "
+                + "delete the ACL with: logbroker acl delete")
+            : null;
     }
 
     private async Task<Result<AccessChange[]>> Commit(Result<AccessChange[]> changes)
@@ -63,6 +84,12 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller)
         if (!changes.IsOk || changes.Value.Length == 0)
         {
             return changes;
+        }
+
+        if (changes.Value.Any(change => change is AccessChange.OfRule { MirrorSource: not null })
+            && await features.CommitUnderLock(ClusterFeature.MirroredAcls) is { } refusal)
+        {
+            return refusal;
         }
 
         return await controller.Commit(RecordOf(changes.Value)) is { } error ? error : changes;

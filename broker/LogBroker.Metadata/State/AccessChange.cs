@@ -11,6 +11,12 @@ public abstract record AccessChange
     {
         /// <summary>True for a Kafka client, which may add harmless rules that match nothing here. Not stored.</summary>
         public bool IsFromKafka { get; init; }
+
+        /// <summary>
+        /// For a mirror, the cluster that has or has lost the ACL; otherwise null. Such a change leaves an operator's ACL alone, and
+        /// deletes a mirrored one only with its last source. It needs <see cref="ClusterFeature.MirroredAcls"/>.
+        /// </summary>
+        public string? MirrorSource { get; init; }
     }
 
     /// <summary>Sets a user's credential for one mechanism; null deletes it.</summary>
@@ -24,6 +30,7 @@ public abstract record AccessChange
 
     public sealed override string ToString() => this switch
     {
+        OfRule { MirrorSource: { } source } change => $"{(change.IsAdded ? "added" : "deleted")} rule of source {source}: {change.Rule}",
         OfRule change => $"{(change.IsAdded ? "added" : "deleted")} rule: {change.Rule}",
         OfUser change => $"{(change.Credential is null ? "deleted" : "set")} {change.Mechanism.Name} credential of user {change.User}",
         OfQuota { Value: { } value } change => $"set quota {change.Key}={value.ToString(CultureInfo.InvariantCulture)} of {change.Entity}",

@@ -13,6 +13,7 @@ internal static class AccessChangeCodec
     private const sbyte User = 2;
     private const sbyte Quota = 3;
     private const sbyte DecoyKey = 4;
+    private const sbyte MirroredRule = 5;
 
     public static ReadOnlySpan<byte> Write(IReadOnlyList<AccessChange> changes)
     {
@@ -49,8 +50,8 @@ internal static class AccessChangeCodec
     {
         switch (change)
         {
-            case AccessChange.OfRule(var rule, var isAdded):
-                writer.Int8(Rule);
+            case AccessChange.OfRule(var rule, var isAdded) { MirrorSource: var source }:
+                writer.Int8(source is null ? Rule : MirroredRule);
                 writer.String(rule.Principal, isFlexible: false);
                 writer.Int8((sbyte)rule.Operation);
                 writer.Int8((sbyte)rule.Resource);
@@ -59,6 +60,11 @@ internal static class AccessChangeCodec
                 writer.String(rule.Host, isFlexible: false);
                 writer.Int8((sbyte)rule.Permission);
                 writer.Bool(isAdded);
+                if (source is not null)
+                {
+                    writer.String(source, isFlexible: false);
+                }
+
                 break;
             case AccessChange.OfUser(var user, var mechanism, var credential):
                 writer.Int8(User);
@@ -91,14 +97,8 @@ internal static class AccessChangeCodec
 
     private static AccessChange Read(ref KafkaReader reader) => reader.Int8() switch
     {
-        Rule => new AccessChange.OfRule(
-            new AccessRule(reader.String(false), (AccessOperation)reader.Int8(), (AccessResource)reader.Int8(), reader.String(false))
-            {
-                Pattern = (AccessPattern)reader.Int8(),
-                Host = reader.String(false),
-                Permission = (AccessPermission)reader.Int8(),
-            },
-            reader.Bool()),
+        Rule => ReadRule(ref reader),
+        MirroredRule => ReadRule(ref reader) with { MirrorSource = reader.String(false) },
         User => new AccessChange.OfUser(
             reader.String(false),
             ScramMechanism.Find(reader.Int8()) ?? throw new KafkaFormatException("its SCRAM mechanism is not known"),
@@ -110,6 +110,15 @@ internal static class AccessChangeCodec
         DecoyKey => new AccessChange.OfDecoyKey(reader.Bytes(false)),
         var kind => throw new KafkaFormatException($"its kind {kind} is not known"),
     };
+
+    private static AccessChange.OfRule ReadRule(ref KafkaReader reader) => new(
+        new AccessRule(reader.String(false), (AccessOperation)reader.Int8(), (AccessResource)reader.Int8(), reader.String(false))
+        {
+            Pattern = (AccessPattern)reader.Int8(),
+            Host = reader.String(false),
+            Permission = (AccessPermission)reader.Int8(),
+        },
+        reader.Bool());
 
     private static double? PositiveOrNull(double value) => value > 0 ? value : null;
 }

@@ -27,6 +27,7 @@ public static class AccessChecks
     public static BrokerError? Check(AccessChange change) => Invalid(change switch
     {
         AccessChange.OfRule(var rule, true) { IsFromKafka: true } => ProblemOfKafkaRule(rule),
+        AccessChange.OfRule(var rule, true) { MirrorSource: { } source } => ProblemOfName("mirror_source", source) ?? ProblemOf(rule),
         AccessChange.OfRule(var rule, true) => ProblemOf(rule),
         AccessChange.OfUser(var user, _, { } credential) => ProblemOf(user, credential),
         AccessChange.OfQuota quota => ProblemOf(quota.Entity) ?? ProblemOf(quota),

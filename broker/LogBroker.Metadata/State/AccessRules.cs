@@ -39,6 +39,10 @@ public sealed class AccessRules
         .ThenBy(rule => rule.Name, StringComparer.Ordinal)
         .ThenBy(rule => rule.Operation);
 
+    /// <summary>True if exactly this ACL exists.</summary>
+    public bool Contains(AccessRule rule) =>
+        _rules.GetValueOrDefault(new Key(rule.Principal, rule.Resource, rule.Pattern, rule.Name), []).Contains(rule);
+
     /// <summary>A copy with one ACL added or removed.</summary>
     public AccessRules With(AccessRule rule, bool isAdded)
     {

@@ -14,6 +14,9 @@ public sealed record AccessState
     /// <summary>The ACLs.</summary>
     public AccessRules Rules { get; private init; } = AccessRules.Empty;
 
+    /// <summary>The clusters that mirrors have copied an ACL from. An ACL that an operator has created has no entry.</summary>
+    public ImmutableDictionary<AccessRule, ImmutableHashSet<string>> MirrorSources { get; private init; } = [];
+
     /// <summary>The stored SCRAM credentials.</summary>
     public ImmutableDictionary<(string User, ScramMechanism Mechanism), ScramCredential> Credentials { get; private init; } = [];
 
@@ -86,12 +89,18 @@ public sealed record AccessState
         };
     }
 
+    /// <summary>The changes that add one of the ACLs to another state, with its sources.</summary>
+    internal IEnumerable<AccessChange.OfRule> AdditionsOf(AccessRule rule) =>
+        MirrorSources.TryGetValue(rule, out ImmutableHashSet<string>? sources)
+            ? sources.Order(StringComparer.Ordinal).Select(source => new AccessChange.OfRule(rule, IsAdded: true) { MirrorSource = source })
+            : [new AccessChange.OfRule(rule, IsAdded: true)];
+
     internal Stored.Access ToSnapshot() => new()
     {
         Changes = Encode(
         [
             new AccessChange.OfDecoyKey(DecoyKey),
-            .. Rules.All.Select(rule => new AccessChange.OfRule(rule, IsAdded: true)),
+            .. Rules.All.SelectMany(AdditionsOf),
             .. Credentials.Select(entry => new AccessChange.OfUser(entry.Key.User, entry.Key.Mechanism, entry.Value)),
             .. Quotas.Select(entry => new AccessChange.OfQuota(entry.Key.Entity, entry.Key.Key, entry.Value)),
         ]),
@@ -104,7 +113,9 @@ public sealed record AccessState
 
     private AccessState With(AccessChange change) => change switch
     {
-        AccessChange.OfRule(var rule, var isAdded) => this with { Rules = Rules.With(rule, isAdded) },
+        AccessChange.OfRule(var rule, var isAdded) { MirrorSource: { } source } => WithMirrored(rule, source, isAdded),
+        AccessChange.OfRule(var rule, var isAdded) =>
+            this with { Rules = Rules.With(rule, isAdded), MirrorSources = MirrorSources.Remove(rule) },
         AccessChange.OfUser(var user, var mechanism, { } set) => this with { Credentials = Credentials.SetItem((user, mechanism), set) },
         AccessChange.OfUser(var user, var mechanism, null) => this with { Credentials = Credentials.Remove((user, mechanism)) },
         AccessChange.OfQuota(var entity, var key, { } value) => this with { Quotas = Quotas.SetItem((entity, key), value) },
@@ -112,4 +123,20 @@ public sealed record AccessState
         AccessChange.OfDecoyKey(var key) => this with { DecoyKey = key },
         _ => this,
     };
+
+    private AccessState WithMirrored(AccessRule rule, string source, bool isAdded)
+    {
+        ImmutableHashSet<string> before = MirrorSources.GetValueOrDefault(rule, []);
+        if (before.IsEmpty && Rules.Contains(rule))
+        {
+            return this; // an operator has created it
+        }
+
+        ImmutableHashSet<string> after = isAdded ? before.Add(source) : before.Remove(source);
+        return this with
+        {
+            Rules = Rules.With(rule, isAdded: !after.IsEmpty),
+            MirrorSources = after.IsEmpty ? MirrorSources.Remove(rule) : MirrorSources.SetItem(rule, after),
+        };
+    }
 }

@@ -31,6 +31,9 @@ public readonly record struct ClusterFeature(string Name)
     /// <summary>In use once a queue has a time to live, has met a record that expires, or may have cancelled one.</summary>
     public static ClusterFeature ExpiryAndCancelling { get; } = new("expiry-and-cancelling");
 
+    /// <summary>In use once an ACL may be stored with the cluster that a mirror has copied it from.</summary>
+    public static ClusterFeature MirroredAcls { get; } = new("mirrored-acls");
+
     /// <summary>
     /// The features of 0.6.0. The handshake refuses a peer that lacks one, so nothing waits for them, and only five of them are marked
     /// as in use. Nodes of 0.6.0 need all names advertised, and ask the controller to mark the others too.
@@ -44,7 +47,7 @@ public readonly record struct ClusterFeature(string Name)
     ];
 
     /// <summary>The features that this version supports. A new one is added here.</summary>
-    public static IReadOnlyList<ClusterFeature> All { get; } = [.. Baseline, Defaults, ExpiryAndCancelling];
+    public static IReadOnlyList<ClusterFeature> All { get; } = [.. Baseline, Defaults, ExpiryAndCancelling, MirroredAcls];
 
     /// <summary>The message for a node that lacks a feature of <see cref="Baseline"/>.</summary>
     public static string UpgradeAdvice(NodeId node) =>

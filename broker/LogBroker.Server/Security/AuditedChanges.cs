@@ -138,8 +138,8 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
         return applied;
     }
 
-    /// <summary>Deletes the rules that match any of the filters, and returns them.</summary>
-    public async Task<Result<AccessRule[]>> DeleteRules(AccessRuleFilter[] filters)
+    /// <summary>Deletes the rules that match any of the filters, and returns them. A mirror deletes only those of its source.</summary>
+    public async Task<Result<AccessRule[]>> DeleteRules(AccessRuleFilter[] filters, string? mirrorSource = null)
     {
         const int FiltersMax = 1_000;
         if (ErrorMap.TooMany("filters", filters.Length, FiltersMax) is { } tooMany)
@@ -147,8 +147,9 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
             return tooMany;
         }
 
-        Result<AccessChange[]> applied =
-            await ChangeAccess(state => state.Rules.Find(filters).Select(r => new AccessChange.OfRule(r, false)));
+        Result<AccessChange[]> applied = await ChangeAccess(state => state.Rules.Find(filters)
+            .Where(rule => mirrorSource is null || state.MirrorSources.GetValueOrDefault(rule, []).Contains(mirrorSource))
+            .Select(rule => new AccessChange.OfRule(rule, false) { MirrorSource = mirrorSource }));
         return applied.IsOk ? Array.ConvertAll(applied.Value, change => ((AccessChange.OfRule)change).Rule) : applied.Error;
     }
 

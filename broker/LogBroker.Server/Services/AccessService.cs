@@ -60,12 +60,29 @@ internal sealed class AccessService(IBroker broker)
         List<ListUsersResponse>(context, (state, response) => response.Users.Add(state.Users().Select(user =>
             new ListUsersResponse.Types.User { Name = user, Mechanisms = { state.MechanismsOf(user).Select(m => m.Name) } })));
 
-    private Task<CreateAclsResponse> CreateAcls(CreateAclsRequest request, ServerCallContext context) =>
-        Change<CreateAclsResponse>(context, [.. request.Rules.Select(acl => new AccessChange.OfRule(AccessMessages.RuleOf(acl), true))]);
+    private async Task<CreateAclsResponse> CreateAcls(CreateAclsRequest request, ServerCallContext context)
+    {
+        Task<Result<AccessChange[]>> Create(string? source) => context.ChangesOf(broker).ChangeAccess(
+            _ => request.Rules.Select(acl => new AccessChange.OfRule(AccessMessages.RuleOf(acl), true) { MirrorSource = source }));
+
+        string? mirrorSource = NullIfEmpty(request.MirrorSource);
+        Result<AccessChange[]> applied = await Create(mirrorSource);
+        if (mirrorSource is not null && applied.Error is { Code: ErrorCode.UnsupportedVersion })
+        {
+            // A standby must get new DENYs also during a rolling upgrade.
+            mirrorSource = null;
+            applied = await Create(source: null);
+        }
+
+        return applied.IsOk
+            ? new CreateAclsResponse { StoredMirrorSource = mirrorSource is not null }
+            : context.Refuse<CreateAclsResponse>(applied.Error);
+    }
 
     private async Task<DeleteAclsResponse> DeleteAcls(DeleteAclsRequest request, ServerCallContext context)
     {
-        Result<AccessRule[]> deleted = await context.ChangesOf(broker).DeleteRules([.. request.Filters.Select(AccessMessages.FilterOf)]);
+        Result<AccessRule[]> deleted = await context.ChangesOf(broker)
+            .DeleteRules([.. request.Filters.Select(AccessMessages.FilterOf)], NullIfEmpty(request.MirrorSource));
         return deleted.IsOk
             ? new DeleteAclsResponse { Deleted = { deleted.Value.Select(AccessMessages.ToMessage) } }
             : context.Refuse<DeleteAclsResponse>(deleted.Error);
@@ -73,7 +90,7 @@ internal sealed class AccessService(IBroker broker)
 
     private Task<ListAclsResponse> ListAcls(ListAclsRequest request, ServerCallContext context) =>
         List<ListAclsResponse>(context, (state, response) => response.Rules.Add(
-            state.Rules.Find(AccessMessages.FilterOf(request.Filter ?? new Acl())).Select(AccessMessages.ToMessage)));
+            state.Rules.Find(AccessMessages.FilterOf(request.Filter ?? new Acl())).Select(rule => MessageOf(rule, state))));
 
     private Task<AlterQuotaResponse> AlterQuota(AlterQuotaRequest request, ServerCallContext context)
     {
@@ -89,6 +106,15 @@ internal sealed class AccessService(IBroker broker)
     private Task<ListQuotasResponse> ListQuotas(ListQuotasRequest request, ServerCallContext context) =>
         List<ListQuotasResponse>(context, (state, response) => response.Quotas.Add(state.QuotasByEntity().Select(quota =>
             new ListQuotasResponse.Types.Quota { Subject = AccessMessages.ToMessage(quota.Entity), Values = { quota.Values } })));
+
+    private static string? NullIfEmpty(string text) => text.Length == 0 ? null : text;
+
+    private static Acl MessageOf(AccessRule rule, AccessState state)
+    {
+        Acl acl = AccessMessages.ToMessage(rule);
+        acl.MirrorSources.Add(state.MirrorSources.GetValueOrDefault(rule, []).Order(StringComparer.Ordinal));
+        return acl;
+    }
 
     private async Task<T> Change<T>(ServerCallContext context, AccessChange[] changes)
         where T : new() =>

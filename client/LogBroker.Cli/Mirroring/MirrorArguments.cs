@@ -36,7 +36,8 @@ internal sealed class MirrorArguments
 
     public Option<bool> NoSchemas { get; } = Options.Switch("--no-schemas", null, "Copy no schemas, and let no record wait for its own.");
 
-    public Option<bool> Access { get; } = Options.Switch("--access", null, "Also copy ACLs and quotas.");
+    public Option<bool> Access { get; } =
+        Options.Switch("--access", null, "Also copy ACLs and quotas, and remove copied ACLs that the source has lost.");
 
     public Option<long?> Replicas { get; } =
         Options.Number("--replication-factor", "-r", "N", "Replicas of new topics. Default: the target's.", 1, short.MaxValue);

@@ -1,3 +1,4 @@
+using LogBroker.Mirror.Access;
 using LogBroker.Mirror.Planning;
 using LogBroker.Mirror.Rates;
 using LogBroker.Mirror.Topics;
@@ -61,14 +62,25 @@ internal static class MirrorCommands
         {
             { "offsetsToCopy", lag, HumanSize.Count(lag) },
             { "schemaVersionsToCopy", plan.SchemaVersions ?? 0, null, plan.SchemaVersions is not null },
-            { "aclsToCopy", plan.Access?.Rules.Count ?? 0, null, plan.Access is not null },
+            { "aclsToCopy", plan.Access?.Acls.Added.Count ?? 0, null, plan.Access is not null },
             { "quotasToCopy", plan.Access?.Quotas.Count ?? 0, null, plan.Access is not null },
             { "topics", plan.Topics.Select(t => RecordOf(t.Topic, t.Lag)).ToArray() },
             { "groups", plan.Groups.Select(g => new OutputRecord { { "group", g.Group }, { "partitions", g.Partitions } }).ToArray() },
             { "queues", plan.Queues.Select(q => new OutputRecord { { "queue", q.Name }, { "partitions", q.Starts.Count } }).ToArray() },
+            { "aclsOnlyInTarget", plan.Access is null ? [] : RecordsOfTargetOnly(plan.Access.Acls) },
             { "notes", notes.ToArray() },
         });
         return plan.Notes.Any(n => n.IsError) ? ExitCode.Conflict : ExitCode.Ok;
+    }
+
+    private static OutputRecord[] RecordsOfTargetOnly(AclPlan acls)
+    {
+        HashSet<AccessRule> removed = [.. acls.Removed];
+        return
+        [
+            .. acls.OnlyInTarget.Select(rule =>
+                new OutputRecord { { "aclOnlyInTarget", rule.ToString() }, { "action", removed.Contains(rule) ? "remove" : "keep" } }),
+        ];
     }
 
     private static OutputRecord RecordOf(SyncedTopic topic, long lag) => new()

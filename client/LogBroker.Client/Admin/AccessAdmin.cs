@@ -11,9 +11,9 @@ namespace LogBroker.Client;
 public sealed class AccessAdmin
 {
     // Reads go to the controller too, because other nodes may not have its latest changes yet.
-    private static readonly CallRules Query = CallRules.SlowQuery(null) with { NeedsController = true };
+    internal static readonly CallRules Query = CallRules.SlowQuery(null) with { NeedsController = true };
 
-    private static readonly CallRules Change = Query with { IsChange = true, IsRead = false };
+    internal static readonly CallRules Change = Query with { IsChange = true, IsRead = false };
 
     // A retry would report that there was nothing to delete.
     private static readonly CallRules Deletion = Change with { IsRepeatable = false };
@@ -114,7 +114,7 @@ public sealed class AccessAdmin
     }
 
     // On the wire an empty string matches everything. A caller whose variable was accidentally empty does not want that.
-    private static Acl MessageOf(AccessRule rule) => rule.Host is ""
+    internal static Acl MessageOf(AccessRule rule) => rule.Host is ""
         ? throw new ArgumentException($"the Host of a rule for {ShownValue.Of(rule.Principal)} is empty; give an IP address, or *")
         : AccessMessages.ToMessage(rule);
 

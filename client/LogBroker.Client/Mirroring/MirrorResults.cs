@@ -23,6 +23,12 @@ public enum MirrorCommitResult
     GroupHasOwnCommits = 2,
 }
 
+/// <summary>An ACL, and where it came from.</summary>
+/// <param name="Rule">The ACL.</param>
+/// <param name="Sources">The ids of the clusters that mirrors have copied it from; none if it is this cluster's own.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record MirroredRule(AccessRule Rule, IReadOnlyList<string> Sources);
+
 /// <summary>The result of <see cref="MirrorsAdmin.FetchAsync"/>.</summary>
 /// <param name="Batches">
 /// Whole record batches. The first may begin before the requested offset, or after it if no batch contains that offset.

@@ -98,6 +98,38 @@ public sealed class MirrorsAdmin
         }
     }
 
+    /// <summary>Lists all ACLs with their sources.</summary>
+    public async Task<IReadOnlyList<MirroredRule>> ListRulesAsync(CancellationToken cancellationToken = default)
+    {
+        var call = await _calls.CallAsync(AccessMethods.ListAcls, new(), AccessAdmin.Query, cancellationToken).ConfigureAwait(false);
+        return [.. call.Response.Rules.Select(static acl => new MirroredRule(AccessMessages.RuleOf(acl), [.. acl.MirrorSources]))];
+    }
+
+    /// <summary>
+    /// Creates ACLs that another cluster has, and stores that cluster's id with each that is not this cluster's own. Returns false if they
+    /// were created without it, because a node runs version 0.6.0.
+    /// </summary>
+    public async Task<bool> CreateRulesAsync(string source, IEnumerable<AccessRule> rules, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(source);
+        ArgumentNullException.ThrowIfNull(rules);
+        var request = new CreateAclsRequest { MirrorSource = source, Rules = { rules.Select(AccessAdmin.MessageOf) } };
+        var call = await _calls.CallAsync(AccessMethods.CreateAcls, request, AccessAdmin.Change, cancellationToken).ConfigureAwait(false);
+        return call.Response.StoredMirrorSource;
+    }
+
+    /// <summary>
+    /// Takes a source from up to 1,000 ACLs for which <see cref="ListRulesAsync"/> has returned it, and deletes those that have no other.
+    /// Fails while a topic is promoted from that source.
+    /// </summary>
+    public Task DeleteRulesAsync(string source, IEnumerable<AccessRule> rules, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(source);
+        ArgumentNullException.ThrowIfNull(rules);
+        var request = new DeleteAclsRequest { MirrorSource = source, Filters = { rules.Select(AccessAdmin.MessageOf) } };
+        return _calls.CallAsync(AccessMethods.DeleteAcls, request, AccessAdmin.Change, cancellationToken);
+    }
+
     /// <summary>Sends the lag for <see cref="TopicDescription.Mirror"/> to all nodes. Fails only if none accepts it.</summary>
     public async Task ReportAsync(IReadOnlyList<MirrorReport> reports, CancellationToken cancellationToken = default)
     {

@@ -1,111 +1,67 @@
-using System.Net;
 using LogBroker.Client;
 using LogBroker.Mirror.Source;
 using LogBroker.Protocol;
 
 namespace LogBroker.Mirror.Access;
 
-/// <summary>The ACLs and quotas of the source that the target lacks. Nothing is ever removed from the target.</summary>
+/// <summary>The changes of ACLs, and the quotas of the source that the target lacks. No quota is ever removed.</summary>
 internal sealed class AccessPlan
 {
-    private const int RulesPerRequest = 100;
+    private readonly List<MirrorNote> _notes = [];
 
-    private AccessPlan()
-    {
-    }
+    private AccessPlan(AclPlan acls) => Acls = acls;
 
-    public List<AccessRule> Rules { get; } = [];
+    public AclPlan Acls { get; }
 
     public List<(QuotaEntity Entity, string Key, double Value)> Quotas { get; } = [];
 
-    public List<MirrorNote> Notes { get; } = [];
+    public IEnumerable<MirrorNote> Notes => Acls.Notes.Concat(_notes);
 
-    public static async Task<AccessPlan> ReadAsync(MirrorClusters clusters, CancellationToken ct)
+    /// <param name="clusters">The clusters.</param>
+    /// <param name="promotedTopic">A selected topic that is known to have been promoted, even if it was deleted since; or null.</param>
+    /// <param name="ct">Cancels the calls.</param>
+    public static async Task<AccessPlan> ReadAsync(MirrorClusters clusters, string? promotedTopic, CancellationToken ct)
     {
-        var plan = new AccessPlan();
-        await plan.ReadRulesAsync(clusters, ct);
-        plan.AddQuotas(await clusters.Source.GetQuotasAsync(ct), await clusters.Target.Access.ListQuotasAsync(ct));
+        IReadOnlyList<QuotaDescription> quotas = await clusters.Target.Access.ListQuotasAsync(ct);
+        var plan = new AccessPlan(await AclPlan.ReadAsync(clusters, ct));
+        plan.AddQuotas(await clusters.Source.GetQuotasAsync(ct), quotas);
         plan.AddUsers(await clusters.Source.GetScramUsersAsync(ct), await clusters.Target.Access.ListUsersAsync(ct));
+        if (!clusters.Options.ConvertsExisting && (promotedTopic ?? plan.Acls.PromotedTopic) is { } promoted)
+        {
+            plan.DropChanges(promoted);
+        }
+
         return plan;
     }
 
-    /// <summary>Creates the DENY rules first, so that a failure never leaves more allowed than in the source.</summary>
     public async Task ApplyAsync(LogBrokerClient target, CancellationToken ct)
     {
-        foreach (AccessRule[] some in Rules.OrderBy(r => r.Permission != AccessPermission.Deny).Chunk(RulesPerRequest))
-        {
-            await target.Access.CreateRulesAsync(some, ct);
-        }
-
+        await Acls.ApplyAsync(target, ct);
         foreach ((QuotaEntity entity, string key, double value) in Quotas)
         {
             await target.Access.SetQuotaAsync(entity, key, value, ct);
         }
     }
 
-    private static AccessRule RuleOf(SourceAcl acl) =>
-        new(acl.Principal, (AccessOperation)acl.Operation, (AccessResource)acl.ResourceType, acl.ResourceName)
-        {
-            Pattern = acl.IsPrefix ? AccessPattern.Prefixed : AccessPattern.Literal,
-            Host = IPAddress.TryParse(acl.Host, out IPAddress? address) ? address.ToString() : acl.Host,
-            Permission = acl.IsDeny ? AccessPermission.Deny : AccessPermission.Allow,
-        };
-
-    private static bool HasSubject(SourceAcl acl) => PrincipalNames.IsSubject(acl.Principal[(acl.Principal.IndexOf(':') + 1)..]);
-
-    private async Task ReadRulesAsync(MirrorClusters clusters, CancellationToken ct)
+    private void DropChanges(string promotedTopic)
     {
-        if (await clusters.Source.GetAclsAsync(ct) is not { } acls)
+        if (Acls.Added.Count + Quotas.Count > 0)
         {
-            Notes.Add(new MirrorNote("ACLs", "the source has no authorizer, so it has none to copy"));
-            return;
+            string text = $"none is copied, because topic {promotedTopic} was promoted from this source, and the target may have changed "
+                + "them since; to copy them, leave out the promoted topics with --exclude-topics";
+            _notes.Add(new MirrorNote("ACLs and quotas", text, IsError: true));
         }
 
-        bool mapsSubjects = acls.Any(HasSubject) && (await clusters.Target.Cluster.ListConfigAsync(ct))
-            .Any(c => c is { Key: "Auth:PrincipalMappingRules", Value.Length: > 0 });
-        HashSet<AccessRule> existing = [.. await clusters.Target.Access.ListRulesAsync(null, ct)];
-        string[] writable = await clusters.Target.Topics.ListAsync(false, ct)
-            .Where(t => t.Mirror is null).Select(t => t.Name).ToArrayAsync(ct);
-        bool losesDeny = false;
-        foreach (SourceAcl acl in acls)
-        {
-            AccessRule rule = RuleOf(acl);
-            bool applies = Enum.IsDefined(rule.Resource) && Enum.IsDefined(rule.Operation);
-            string? obstacle = !applies ? "LogBroker has no such resource or operation"
-                : !acl.Principal.StartsWith(AccessRule.UserPrefix, StringComparison.Ordinal) ? "only User: principals are supported"
-                : acl.Host != AccessRule.Any && !IPAddress.TryParse(acl.Host, out _) ? "its host is not an IP address"
-                : HasSubject(acl) && !mapsSubjects
-                    ? "the target names a certificate's user by its common name; set Auth:PrincipalMappingRules=DEFAULT there"
-                : null;
-            if (obstacle is not null)
-            {
-                losesDeny |= acl.IsDeny && applies;
-                string shown = $"{ShownValue.Of(acl.Principal)} {acl.Operation} {acl.ResourceType} {ShownValue.Of(acl.ResourceName)}";
-                Notes.Add(new MirrorNote($"ACL {(acl.IsDeny ? "DENY" : "ALLOW")} {shown}", "it is not copied: " + obstacle));
-            }
-            else if (acl is { IsDeny: true, Principal: "User:*", Host: AccessRule.Any, Operation: SourceOperation.Write }
-                && rule.Resource == AccessResource.Topic && !existing.Contains(rule) && writable.FirstOrDefault(rule.Covers) is { } topic)
-            {
-                Notes.Add(new MirrorNote($"ACL {rule}", $"it is not copied, because it would stop the producers of topic {topic}"));
-            }
-            else if (existing.Add(rule))
-            {
-                Rules.Add(rule);
-            }
-        }
-
-        if (losesDeny)
-        {
-            Rules.Clear();
-            Notes.Add(new MirrorNote("ACLs", "none is copied, because without a DENY the others would allow too much", IsError: true));
-        }
+        Acls.Added.Clear();
+        Acls.Removed.Clear();
+        Quotas.Clear();
     }
 
     private void AddQuotas(IReadOnlyList<SourceQuota>? quotas, IReadOnlyList<QuotaDescription> existing)
     {
         if (quotas is null)
         {
-            Notes.Add(new MirrorNote("quotas", "Kafka before 2.6 cannot list them; set them with: logbroker quota set"));
+            _notes.Add(new MirrorNote("quotas", "Kafka before 2.6 cannot list them; set them with: logbroker quota set"));
         }
 
         var stored = existing.SelectMany(q => q.Values.Select(v => (q.Entity, v.Key, v.Value))).ToHashSet();
@@ -117,7 +73,7 @@ internal sealed class AccessPlan
             {
                 if (!QuotaKeys.All.Contains(key) || quota.Entity.Keys.Except(["user", "client-id", "ip"]).Any())
                 {
-                    Notes.Add(new MirrorNote($"quota {entity}", $"{key} is not copied: LogBroker has no such quota"));
+                    _notes.Add(new MirrorNote($"quota {entity}", $"{key} is not copied: LogBroker has no such quota"));
                 }
                 else if (!stored.Contains((entity, key, value)))
                 {
@@ -130,7 +86,7 @@ internal sealed class AccessPlan
     private void AddUsers(IReadOnlyList<string>? users, IReadOnlyList<UserDescription> existing)
     {
         const string Text = "passwords cannot be read from the source; create the user with: logbroker user set";
-        Notes.AddRange(users is null
+        _notes.AddRange(users is null
             ? [new MirrorNote("each SCRAM user", Text)]
             : users.Except(existing.Select(u => u.Name)).Select(user => new MirrorNote("user " + ShownValue.Of(user), Text)));
     }

@@ -14,7 +14,7 @@ namespace LogBroker.Mirror.Planning;
 /// <param name="Groups">Each group with the number of its committed offsets.</param>
 /// <param name="Queues">The queues that read these topics.</param>
 /// <param name="SchemaVersions">The number of versions to copy; null if the source's registry is not read.</param>
-/// <param name="Access">The ACLs and quotas to copy, if they were requested.</param>
+/// <param name="Access">The changes of ACLs and quotas, if they were requested.</param>
 /// <param name="Notes">Everything that does not carry over as it is.</param>
 internal sealed record MirrorPlan(
     IReadOnlyList<(SyncedTopic Topic, long Lag)> Topics,
@@ -48,7 +48,7 @@ internal sealed record MirrorPlan(
                 .Where(queue => queue.Starts.Count == 0 || queue.Starts.Keys.Select(QueueSync.NameOf).Any(partitions.Contains)),
         ];
         SchemaCopyPlan schemas = await SchemaCopyPlan.MakeAsync(clusters, copied, ends, ct);
-        AccessPlan? access = clusters.Options.CopiesAccess ? await AccessPlan.ReadAsync(clusters, ct) : null;
+        AccessPlan? access = clusters.Options.CopiesAccess ? await AccessPlan.ReadAsync(clusters, listing.PromotedTopic, ct) : null;
         MirrorNote[] timeouts = await CompareTransactionTimeoutsAsync(clusters, ct) is { } warning ? [new("transactions", warning)] : [];
         return new MirrorPlan(
             [.. topics.Select(t => (t, t.Pair.Partitions.Where(partitions.Contains).Sum(p => Math.Max(0, ends[p] - firsts[p]))))],

@@ -123,7 +123,7 @@ internal sealed class Promotion(MirrorClusters clusters)
         ThrowIfAny(
             Refused, notes.Where(n => n.IsError).Select(n => $"{n.Subject}: {n.Text}"), "fix that, or narrow --topics or --groups");
         ThrowIfAny(
-            Refused + ", because groups that already read or have committed these topics in the target would not continue where they are",
+            Refused + ", because groups that have already moved to the target are behind the source there",
             groups.SelectMany(g => g.Behind, (g, text) => $"group {ShownValue.Of(g.Group.Id)}: {text}"),
             BehindHint);
         Warn(notes.Concat(groups.Where(g => g is { Note: null, Group.State: not ("" or "Empty" or "Dead") })

@@ -216,11 +216,16 @@ internal sealed class MirrorRun : IAsyncDisposable
             return [];
         }
 
-        AccessPlan plan = await AccessPlan.ReadAsync(_clusters, ct);
+        AccessPlan plan = await AccessPlan.ReadAsync(_clusters, _promotedTopic, ct);
         await plan.ApplyAsync(_clusters.Target, ct);
-        if (plan.Rules.Count + plan.Quotas.Count > 0)
+        if (plan.Acls.Added.Count + plan.Quotas.Count > 0)
         {
-            _clusters.Options.Notify($"copied ACLs: {plan.Rules.Count}, quotas: {plan.Quotas.Count}");
+            _clusters.Options.Notify($"copied ACLs: {plan.Acls.Added.Count}, quotas: {plan.Quotas.Count}");
+        }
+
+        foreach (AccessRule rule in plan.Acls.Removed)
+        {
+            _clusters.Options.Notify($"removed ACL {rule}, as in the source");
         }
 
         return plan.Notes;

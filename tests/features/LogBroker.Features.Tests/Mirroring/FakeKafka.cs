@@ -30,6 +30,8 @@ internal sealed class FakeKafka : ISourceCluster
 
     public string? TransactionTimeoutMsMax { get; set; } = "900000";
 
+    public bool HasAuthorizer { get; set; } = true;
+
     public bool IsDown { get; set; }
 
     /// <summary>Runs before each call, with the method's name.</summary>
@@ -100,7 +102,8 @@ internal sealed class FakeKafka : ISourceCluster
         IReadOnlyCollection<string> topics, CancellationToken cancellation) =>
         await Respond(() => topics.Select(t => new SourceTopicConfig(t, Topics.GetValueOrDefault(t)?.Settings ?? [])).ToArray());
 
-    public async Task<IReadOnlyList<SourceAcl>?> GetAclsAsync(CancellationToken cancellation) => await Respond(() => Acls);
+    public async Task<IReadOnlyList<SourceAcl>?> GetAclsAsync(CancellationToken cancellation) =>
+        await Respond(() => HasAuthorizer ? Acls : null);
 
     public async Task<IReadOnlyList<SourceQuota>?> GetQuotasAsync(CancellationToken cancellation) => await Respond(() => Quotas);
 

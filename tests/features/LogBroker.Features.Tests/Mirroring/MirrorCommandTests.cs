@@ -53,6 +53,14 @@ public sealed class MirrorCommandTests : TwoClusters
         Assert.DoesNotContain("mirror.promoted.from", (await SucceedAsync("topic describe copied -o json -s west:7070")).Output);
     }
 
+    [Fact]
+    public async Task The_plan_lists_the_ACLs_that_only_the_target_has()
+    {
+        await SucceedAsync("acl allow analyst --topic orders --operation read -s west:7070");
+        CliRun plan = await SucceedAsync("mirror plan east:9092 --access -s west:7070");
+        Assert.Matches(@"Allow User:analyst from \* to Read Topic orders \(Literal\)\s+keep", plan.Output);
+    }
+
     private async Task FailAsync(string line, int exitCode, string message)
     {
         CliRun run = await RunAsync($"mirror {line} -s west:7070");

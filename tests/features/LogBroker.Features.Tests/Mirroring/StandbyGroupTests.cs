@@ -51,7 +51,7 @@ public sealed class StandbyGroupTests : StandbyScenario
     public async Task A_planned_switch_fails_while_a_group_that_has_moved_lacks_an_offset_in_the_target()
     {
         await FillAsync();
-        await East.RunAsync("topic add-partitions mails -p 2 --yes");
+        await East.RunAsync("topic add-partitions mails 2 --yes");
         await ResetAsync(West, "mails", 1);
         await East.RunAsync("group reset shop mails --to 1=0 --apply");
         await CopyAsync();

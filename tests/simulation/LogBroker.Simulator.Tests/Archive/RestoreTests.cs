@@ -287,7 +287,9 @@ public sealed class RestoreTests
         }
 
         var rule = new AccessRule("User:ann", AccessOperation.Read, AccessResource.Topic, "t");
-        s.Script.Request(b => new ValueTask<Result<AccessChange[]>>(b.Access.Change(_ => [new AccessChange.OfRule(rule, true)], default)));
+        AccessChange[] rules =
+            [new AccessChange.OfRule(rule, true), new AccessChange.OfRule(rule with { Name = "mirrored" }, true) { MirrorSource = "east" }];
+        s.Script.Request(b => new ValueTask<Result<AccessChange[]>>(b.Access.Change(_ => rules, default)));
         s.UntilUploaded();
         return s;
     }
@@ -316,7 +318,10 @@ public sealed class RestoreTests
         Assert.Equal(
             ["2 c=3", "3 a=4"], table.Where(r => r.Value is not null).Select(r => $"{r.Offset} {Text(r.Key)}={Text(r.Value)}").Order());
         Assert.Equal(new Offset(5 + Gap), s.TryWrite(Table, "d", "5").BaseOffset);
-        Assert.Equal(1, s.Leader(ClusterLog).Node.Broker!.Access.State.Rules.Count);
+        AccessState access = s.Leader(ClusterLog).Node.Broker!.Access.State;
+        Assert.Equal(2, access.Rules.Count);
+        Assert.Equal(["mirrored east"], access.MirrorSources.Select(entry => $"{entry.Key.Name} {entry.Value.Single()}"));
+        Assert.Contains(ClusterFeature.MirroredAcls, s.Leader(ClusterLog).Node.Broker!.Features.InUse);
         Assert.InRange(s.Leader(ClusterLog).Node.Broker!.Cluster.Metadata.State.NextProducerId.Value, Gap, long.MaxValue);
         return report;
     }

@@ -118,6 +118,39 @@ public sealed class AccessTests
         Assert.Equal(ErrorCode.CorruptBatch, MetadataRecord.Read(stored.AsSpan(..^1)).Error!.Code);
     }
 
+    [Fact]
+    public void TheStoredFormatOfMirroredAclsIsUnchanged()
+    {
+        string file = Path.Combine(RepositoryRoot.Path, "tests", "golden", "mirrored-acl-record.hex");
+        byte[] stored = Convert.FromHexString(string.Concat(File.ReadLines(file).Select(line => line.Split('#')[0].Replace(" ", ""))));
+        var record = (MetadataRecord.AccessChanged)MetadataRecord.Read(stored).Value;
+
+        const string Text = "Allow User:a from * to Read Topic t (Prefixed)";
+        Assert.Equal(
+            [$"added rule of source e: {Text}", $"deleted rule of source w: {Text}"], record.Changes.Select(change => change.ToString()));
+        Assert.Equal(stored, record.Write());
+    }
+
+    [Fact]
+    public async Task TheSourceOfAnAclNeedsItsFeatureOnEveryNodeAndSurvivesARestart()
+    {
+        await using var cluster = new ThreeNodes();
+        cluster.Reads[2] = ClusterFeature.Baseline;
+        await cluster.OpenAll();
+        AccessChange mirrored = new AccessChange.OfRule(Rule, true) { MirrorSource = "east" };
+        Task<BrokerError?> Add() => cluster.AtController(async broker => (await broker.Access.Change(_ => [mirrored], default)).Error);
+        await cluster.Until(() => cluster.Brokers.All(b => b!.Features.Refusal(ClusterFeature.MirroredAcls)?.Code != ErrorCode.Busy));
+        Assert.Equal(ErrorCode.UnsupportedVersion, (await Add())?.Code);
+
+        await cluster.Replace(2, ClusterFeature.All);
+        await cluster.Until(() => cluster.Brokers.All(b => b!.Features.Supports(ClusterFeature.MirroredAcls)));
+        Assert.DoesNotContain(ClusterFeature.MirroredAcls, cluster.Brokers[0]!.Features.InUse);
+        Assert.Null(await Add());
+        await cluster.Replace(2, ClusterFeature.All);
+        await cluster.Until(() => cluster.Brokers.All(b => b!.Access.State.MirrorSources.GetValueOrDefault(Rule, []).Contains("east")));
+        await cluster.Until(() => cluster.Brokers.All(b => b!.Features.InUse.Contains(ClusterFeature.MirroredAcls)));
+    }
+
     private static bool Reads(params AccessRule[] rules) =>
         Reads(rules.Aggregate(AccessRules.Empty, (all, rule) => all.With(rule, isAdded: true)), "orders");
 

@@ -145,7 +145,7 @@ internal sealed class RandomMetadata(ulong seed)
             1 => [new AccessChange.OfUser(user, _random.Pick(ScramMechanism.All), _random.Chance(0.5) ? credential : null)],
             2 => [new AccessChange.OfQuota(new QuotaEntity(user), "producer_byte_rate", _random.Chance(0.7) ? 1.5 : null)],
             3 => [new AccessChange.OfDecoyKey(Id().ToByteArray())],
-            _ => [new AccessChange.OfRule(rule, _random.Chance(0.7))],
+            _ => [new AccessChange.OfRule(rule, _random.Chance(0.7)) { MirrorSource = _random.Pick<string?>([null, "east", "north"]) }],
         };
     }
 
