@@ -25,7 +25,13 @@ internal static class GroupsApi
     {
         Position to = Position.Parse(call.Required("to").Trim(), call.Time);
         string[]? topics = call.Text("topic") is { } topic ? [topic] : null;
-        return (await call.Client.Groups.PlanResetAsync(call.Required("group"), to, topics, call.Partitions, call.Cancellation)).Changes;
+        OffsetPlan plan = await call.Client.Groups.PlanResetAsync(call.Required("group"), to, topics, call.Partitions, call.Cancellation);
+        if (ResetNotices.Refusal(to, plan.Changes.Count, plan.Clamps) is { } refusal)
+        {
+            throw new ArgumentException($"{refusal}; {ResetNotices.TimeHint(to)}");
+        }
+
+        return new { plan.Changes, Notices = ResetNotices.Of(plan.Clamps) };
     }
 
     /// <summary>Sets the offsets that the user saw in the plan, instead of resolving the position again.</summary>

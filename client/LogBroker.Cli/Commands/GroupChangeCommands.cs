@@ -30,7 +30,7 @@ internal static class GroupChangeCommands
                 ("group reset billing orders --to @-1h --apply", "the last hour of one topic again"),
                 ("group reset billing orders --to 1=48 --apply", "partition 1 continues at offset 48; the others stay"),
                 ("group reset billing --to-group billing-old --apply", "copies another group's offsets"),
-                ("group reset billing --to-file billing.tsv --apply", "restores the offsets from group export"),
+                ("group reset billing --to-file billing.tsv --apply", "restores an export, or applies a saved plan"),
             ],
             Details = "The group must have no active members: stop them first. A group that does not exist is created.",
             Run = (context, ct) =>
@@ -48,19 +48,20 @@ internal static class GroupChangeCommands
     }
 
     private static async Task<ExitCode> ResetAsync(
-        CommandContext context, string group, Func<LogBrokerClient, Task<OffsetPlan>> plan, bool applies, CancellationToken ct)
+        CommandContext context, string group, Func<LogBrokerClient, Task<PlannedReset>> plan, bool applies, CancellationToken ct)
     {
         bool isSent = false;
         try
         {
             await using LogBrokerClient client = context.CreateClient();
-            OffsetPlan planned = await plan(client);
+            PlannedReset reset = await plan(client);
+            OffsetPlan planned = reset.Plan;
             GroupDescription? described = await FindAsync(client, group, ct);
             context.Output.List("changes", planned.Changes.Select(GroupRecords.OffsetChangeRecord));
-            int deleted = planned.Changes.Count(c => c.DeletedOffset is not null);
-            if (deleted > 0)
+            context.Host.Stdout.Flush();
+            foreach (string notice in ResetNotices.Of(reset.Clamps))
             {
-                context.Info($"{HumanSize.Counted(deleted, "offset")} had fallen below the log start offset, which is used instead");
+                context.Info("warning: " + notice);
             }
 
             if (!applies)

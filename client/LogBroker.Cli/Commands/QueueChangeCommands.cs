@@ -72,8 +72,16 @@ internal static class QueueChangeCommands
                 bool isAll = chosen.Length == queue.Partitions.Count;
                 bool applies = context.Arguments.GetValue(apply);
                 int[]? numbers = isAll ? null : [.. chosen.Select(p => p.Partition)];
-                IReadOnlyList<QueueStartOffset> starts =
-                    await client.Queues.ResetAsync(queue.Name, position, isAll ? null : chosen[0].Topic, numbers, !applies, ct);
+                IReadOnlyList<QueueStartOffset> starts;
+                try
+                {
+                    starts = await client.Queues.ResetAsync(queue.Name, position, isAll ? null : chosen[0].Topic, numbers, !applies, ct);
+                }
+                catch (LogBrokerException e) when (e.Reason == ErrorCode.OffsetOutOfRange && chosen.All(p => position.Value > p.End))
+                {
+                    throw new CliException(ErrorCatalogue.Get(e.Reason).Exit, $"--to: {e.Message}", ResetNotices.TimeHint(position));
+                }
+
                 Dictionary<(string, int), IReadOnlyList<OffsetGap>> gaps = await GapsOfAsync(client, starts, ct);
                 context.Output.List("changes", chosen.Join(
                     starts,
@@ -87,6 +95,11 @@ internal static class QueueChangeCommands
                 if (position == Position.End)
                 {
                     WarnOfOpenTransactions(context, chosen, starts);
+                }
+
+                foreach (string notice in ResetNotices.Of(await ResetNotices.OfQueueAsync(client, position, starts, ct)))
+                {
+                    context.Info("warning: " + notice);
                 }
 
                 return ExitCode.Ok;

@@ -8,7 +8,11 @@ public sealed partial class GroupsAdmin
 {
     /// <summary>Plans an offset reset to a position, such as <see cref="Position.Start"/> or a time; nothing changes yet.</summary>
     /// <param name="group">The group; it need not exist.</param>
-    /// <param name="to">The position, in every partition. A position outside a partition is clamped to its start or end.</param>
+    /// <param name="to">
+    /// The position, in every partition. A position outside a partition is clamped to its start or end: see
+    /// <see cref="OffsetPlan.Clamps"/>. <see cref="Position.End"/> is the last stable offset, but a group that is between it and the high
+    /// watermark stays there.
+    /// </param>
     /// <param name="topics">The topics; null means those for which the group has committed something.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     public Task<OffsetPlan> PlanResetAsync(
@@ -26,16 +30,13 @@ public sealed partial class GroupsAdmin
         async Task<OffsetPlan> PlanAsync()
         {
             Dictionary<TopicPartition, long> before = await CommittedAsync(group, cancellationToken).ConfigureAwait(false);
-            var after = new Dictionary<TopicPartition, long>();
+            var resolver = new ResetResolver(_calls, _metadata, before);
             foreach (string topic in Topics(group, topics, before))
             {
-                foreach (ListedOffset at in await ResolveAsync(topic, to, partitions, cancellationToken).ConfigureAwait(false))
-                {
-                    after[new TopicPartition(topic, at.Partition)] = at.Offset;
-                }
+                await resolver.AddAsync(topic, to, partitions, cancellationToken).ConfigureAwait(false);
             }
 
-            return Plan(group, before, after);
+            return new OffsetPlan(this, group, resolver.Changes, resolver.Clamps);
         }
     }
 
@@ -62,7 +63,9 @@ public sealed partial class GroupsAdmin
             Dictionary<TopicPartition, long> before = await CommittedAsync(group, cancellationToken).ConfigureAwait(false);
             Dictionary<TopicPartition, long> other = await CommittedAsync(otherGroup, cancellationToken).ConfigureAwait(false);
             var chosen = Topics(otherGroup, topics, other).ToHashSet(StringComparer.Ordinal);
-            return Plan(group, before, other.Where(o => chosen.Contains(o.Key.Topic)).ToDictionary(static o => o.Key, static o => o.Value));
+            IEnumerable<OffsetChange> changes = other.Where(o => chosen.Contains(o.Key.Topic))
+                .Select(o => new OffsetChange(o.Key.Topic, o.Key.Partition, before.GetValueOrDefault(o.Key, -1), o.Value));
+            return new OffsetPlan(this, group, changes, clamps: []);
         }
     }
 
@@ -70,7 +73,7 @@ public sealed partial class GroupsAdmin
     /// Plans an offset reset to a given offset per partition; -1 deletes the committed offset. If the records at an offset have been
     /// deleted, the log start is used instead: see <see cref="OffsetChange.DeletedOffset"/>.
     /// </summary>
-    /// <exception cref="LogBrokerException">A topic or partition does not exist, or an offset is after its partition's end.</exception>
+    /// <exception cref="LogBrokerException">A topic or partition does not exist, or an offset is after the high watermark.</exception>
     public Task<OffsetPlan> PlanResetAsync(
         string group, IReadOnlyDictionary<TopicPartition, long> to, CancellationToken cancellationToken = default)
     {
@@ -82,28 +85,14 @@ public sealed partial class GroupsAdmin
         async Task<OffsetPlan> PlanAsync()
         {
             Dictionary<TopicPartition, long> before = await CommittedAsync(group, cancellationToken).ConfigureAwait(false);
-            var after = new Dictionary<TopicPartition, long>(to);
+            var resolver = new ResetResolver(_calls, _metadata, before);
             foreach (IGrouping<string, TopicPartition> topic in to.Keys.GroupBy(static p => p.Topic, StringComparer.Ordinal))
             {
-                int[] partitions = [.. topic.Select(static p => p.Partition)];
-                IReadOnlyList<ListedOffset> starts =
-                    await ListOffsetsAsync(topic.Key, Position.Start, partitions, cancellationToken).ConfigureAwait(false);
-                IReadOnlyList<ListedOffset> ends =
-                    await ListOffsetsAsync(topic.Key, Position.End, partitions, cancellationToken).ConfigureAwait(false);
-                for (int i = 0; i < partitions.Length; i++)
-                {
-                    var id = new TopicPartition(topic.Key, partitions[i]);
-                    long offset = to[id];
-                    if (offset < -1 || offset > ends[i].Offset)
-                    {
-                        throw OutOfRange(topic.Key, partitions[i], offset, starts[i].Offset, ends[i].Offset);
-                    }
-
-                    after[id] = offset < 0 ? offset : Math.Max(offset, starts[i].Offset);
-                }
+                await resolver.AddAsync(topic.Key, topic.ToDictionary(static p => p.Partition, p => to[p]), cancellationToken)
+                    .ConfigureAwait(false);
             }
 
-            return Plan(group, before, after, to);
+            return new OffsetPlan(this, group, resolver.Changes, resolver.Clamps);
         }
     }
 
@@ -158,21 +147,6 @@ public sealed partial class GroupsAdmin
         }
     }
 
-    private OffsetPlan Plan(
-        string group,
-        Dictionary<TopicPartition, long> before,
-        IReadOnlyDictionary<TopicPartition, long> after,
-        IReadOnlyDictionary<TopicPartition, long>? requested = null) => new(
-        this,
-        group,
-        [
-            .. after.OrderBy(static a => a.Key.Topic, StringComparer.Ordinal).ThenBy(static a => a.Key.Partition)
-                .Select(a => new OffsetChange(a.Key.Topic, a.Key.Partition, before.GetValueOrDefault(a.Key, -1), a.Value)
-                {
-                    DeletedOffset = requested is not null && requested[a.Key] != a.Value ? requested[a.Key] : null,
-                }),
-        ]);
-
     private async Task<Dictionary<TopicPartition, long>> CommittedAsync(string group, CancellationToken cancellation) =>
         (await FetchCommittedAsync(group, cancellation).ConfigureAwait(false))
             .ToDictionary(static o => new TopicPartition(o.Topic, o.Partition), static o => o.Offset);
@@ -186,34 +160,4 @@ public sealed partial class GroupsAdmin
             : throw new LogBrokerException(
                 ErrorCode.UnknownGroup, $"group {ShownValue.Of(group)} has committed nothing; name the topics");
     }
-
-    /// <summary>Resolves a position in every partition, clamping an out-of-range offset.</summary>
-    private async Task<IReadOnlyList<ListedOffset>> ResolveAsync(
-        string topic, Position to, int[]? partitions, CancellationToken cancellation)
-    {
-        if (to.Kind != PositionKind.Offset)
-        {
-            return await ListOffsetsAsync(topic, to, partitions, cancellation).ConfigureAwait(false);
-        }
-
-        IReadOnlyList<ListedOffset> starts = await ListOffsetsAsync(topic, Position.Start, partitions, cancellation).ConfigureAwait(false);
-        IReadOnlyList<ListedOffset> ends = await ListOffsetsAsync(topic, Position.End, partitions, cancellation).ConfigureAwait(false);
-        return
-        [
-            .. starts.Zip(
-                ends,
-                (start, end) => end with { Offset = Math.Clamp(to.Value, start.Offset, Math.Max(start.Offset, end.Offset)) }),
-        ];
-    }
-
-    private Task<IReadOnlyList<ListedOffset>> ListOffsetsAsync(
-        string topic, Position position, IReadOnlyCollection<int>? partitions, CancellationToken cancellation) =>
-        new OffsetFinder(_calls, _metadata).ListAsync(topic, position, partitions, cancellation);
-
-    private static LogBrokerException OutOfRange(string topic, int partition, long offset, long start, long end) => new(
-        ErrorCode.OffsetOutOfRange, $"offset {offset} is not in {topic}/{partition}, which has {start} to {end}")
-    {
-        Topic = topic,
-        Partition = partition,
-    };
 }

@@ -5,11 +5,17 @@ public sealed class OffsetPlan
 {
     private readonly GroupsAdmin _groups;
 
-    internal OffsetPlan(GroupsAdmin groups, string group, IReadOnlyList<OffsetChange> changes)
+    internal OffsetPlan(GroupsAdmin groups, string group, IEnumerable<OffsetChange> changes, IEnumerable<OffsetClamp> clamps)
     {
         _groups = groups;
         Group = group;
-        Changes = changes;
+        Changes = [.. changes.OrderBy(static c => c.Topic, StringComparer.Ordinal).ThenBy(static c => c.Partition)];
+        HashSet<(string, int)> planned = [.. Changes.Select(static c => (c.Topic, c.Partition))];
+        Clamps =
+        [
+            .. clamps.Where(c => planned.Contains((c.Topic, c.Partition)))
+                .OrderBy(static c => c.Topic, StringComparer.Ordinal).ThenBy(static c => c.Partition),
+        ];
     }
 
     /// <summary>The group.</summary>
@@ -18,8 +24,11 @@ public sealed class OffsetPlan
     /// <summary>All partitions of the plan, by topic and number, including those whose offset does not change.</summary>
     public IReadOnlyList<OffsetChange> Changes { get; }
 
+    /// <summary>The partitions in which the position could not be used as given, by topic and number.</summary>
+    public IReadOnlyList<OffsetClamp> Clamps { get; }
+
     /// <summary>Returns a plan with only some of the changes, such as those of one partition.</summary>
-    public OffsetPlan Where(Func<OffsetChange, bool> predicate) => new(_groups, Group, [.. Changes.Where(predicate)]);
+    public OffsetPlan Where(Func<OffsetChange, bool> predicate) => new(_groups, Group, Changes.Where(predicate), Clamps);
 
     /// <summary>
     /// Durably sets the offsets and returns the changes. Up to 10,000 are set in one request. Larger plans are validated as a whole and

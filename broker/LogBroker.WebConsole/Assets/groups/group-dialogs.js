@@ -31,11 +31,14 @@ const planColumns = [
  * @returns {Promise<import('../shared/widgets.js').Step>}
  */
 export async function resetPlan(group, target, changed) {
-    const plan = await ask('GET reset', { group, ...target });
+    const { changes: plan, notices } = await ask('GET reset', { group, ...target });
     if (!plan.length) throw new Error('The group has committed nothing. Choose a topic.');
     return {
         title: `Reset ${group} like this?`,
-        content: table('The plan', planColumns, plan),
+        content: [
+            notices.map((/** @type {string} */ text) => notice('warn', `${text[0].toUpperCase()}${text.slice(1)}.`)),
+            table('The plan', planColumns, plan),
+        ],
         verb: 'Reset offsets',
         isDangerous: true,
         async act() {
