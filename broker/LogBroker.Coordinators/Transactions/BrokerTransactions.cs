@@ -50,7 +50,7 @@ internal sealed class BrokerTransactions(
         ? ValueTask.FromResult<Result<TransactionDescription>>(TransactionCoordinatorErrors.Unknown(id))
         : Call<TransactionDescription>(id, (coordinator, response) => coordinator.Describe(id, response), cancellation);
 
-    public async ValueTask<Result<TransactionDescription[]>> List(CancellationToken cancellation)
+    public async ValueTask<Result<TransactionListing>> List(CancellationToken cancellation)
     {
         if (cluster.NotReady is { } error)
         {
@@ -58,6 +58,7 @@ internal sealed class BrokerTransactions(
         }
 
         var all = new List<TransactionDescription>();
+        var partitions = new List<int>();
         foreach (TransactionCoordinator coordinator in host.All.Where(static c => c.Runtime.Replica.AdvertisedView.Serves))
         {
             Result<TransactionDescription[]> some = await host.Call<Result<TransactionDescription[]>>(
@@ -68,9 +69,11 @@ internal sealed class BrokerTransactions(
             }
 
             all.AddRange(some.Value);
+            partitions.Add(coordinator.Runtime.Replica.Name.Partition);
         }
 
-        return all.OrderBy(static t => t.Id, StringComparer.Ordinal).ToArray();
+        int? partitionCount = IsUnused ? 0 : cluster.Hosted.Find(TransactionsTopic.Name)?.Partitions.Length;
+        return new TransactionListing([.. all.OrderBy(static t => t.Id, StringComparer.Ordinal)], partitions, partitionCount);
     }
 
     public async ValueTask<BrokerError?> Abort(TopicPartition partition, ProducerIdentity producer, CancellationToken cancellation)

@@ -37,7 +37,7 @@ public interface ITransactions
     ValueTask<Result<TransactionDescription>> Describe(string id, CancellationToken cancellation);
 
     /// <summary>The ids that this node coordinates, in order.</summary>
-    ValueTask<Result<TransactionDescription[]>> List(CancellationToken cancellation);
+    ValueTask<Result<TransactionListing>> List(CancellationToken cancellation);
 
     /// <summary>The idempotent and transactional producers of a partition. A follower knows those of the committed records.</summary>
     ValueTask<Result<ProducerDescription[]>> DescribeProducers(TopicPartition partition, CancellationToken cancellation);
@@ -119,3 +119,10 @@ public sealed record TransactionDescription(
 /// <param name="LastAppendMs">When it last wrote, in milliseconds since 1970-01-01, or -1.</param>
 /// <param name="OpenFrom">The first offset of its open transaction, or none.</param>
 public sealed record ProducerDescription(ProducerIdentity Producer, int LastSequence, long LastAppendMs, Offset OpenFrom);
+
+/// <summary>The transactional ids that a node coordinates.</summary>
+/// <param name="Transactions">In order of id.</param>
+/// <param name="Partitions">The partitions of <c>__transaction_state</c> that they come from.</param>
+/// <param name="PartitionCount">The number of that topic's partitions; 0 if it does not exist, null if the node cannot tell.</param>
+public sealed record TransactionListing(
+    IReadOnlyList<TransactionDescription> Transactions, IReadOnlyList<int> Partitions, int? PartitionCount);

@@ -88,15 +88,21 @@ internal sealed class TransactionsService(IBroker broker, LocalNodeInfo facts)
 
     private async Task<Wire.ListTransactionsResponse> List(Wire.ListTransactionsRequest request, ServerCallContext context)
     {
-        Result<TransactionDescription[]> all = await broker.Transactions.List(context.CancellationToken);
+        Result<TransactionListing> all = await broker.Transactions.List(context.CancellationToken);
         if (!all.IsOk)
         {
             return context.Refuse<Wire.ListTransactionsResponse>(all.Error);
         }
 
-        var response = new Wire.ListTransactionsResponse();
+        var response = new Wire.ListTransactionsResponse { ListedPartitions = { all.Value.Partitions } };
+        if (all.Value.PartitionCount is { } partitionCount)
+        {
+            response.PartitionCount = partitionCount;
+        }
+
         int bytes = 0;
-        foreach (TransactionDescription transaction in all.Value.Where(t => string.CompareOrdinal(t.Id, request.PageToken) > 0
+        foreach (TransactionDescription transaction in all.Value.Transactions.Where(t =>
+            string.CompareOrdinal(t.Id, request.PageToken) > 0
             && (!request.OnlyOpen || t.Phase is TransactionPhase.Ongoing or TransactionPhase.PrepareCommit or TransactionPhase.PrepareAbort)
             && context.Caller.MayDescribeTransactionalId(t.Id)))
         {

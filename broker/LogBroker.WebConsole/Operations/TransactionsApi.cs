@@ -7,17 +7,8 @@ namespace LogBroker.WebConsole;
 /// <summary>The console's <c>transaction list</c>, <c>describe</c> and <c>abort</c>.</summary>
 internal static class TransactionsApi
 {
-    public static async Task<object> ListAsync(ApiCall call)
-    {
-        try
-        {
-            return (await call.Session.FastClient.Transactions.ListAsync(onlyOpen: false, call.Cancellation)).Select(t => Shown(call, t));
-        }
-        catch (LogBrokerException e) when (e.Reason is not (ErrorCode.NotAuthorized or ErrorCode.Unauthenticated))
-        {
-            throw new LogBrokerException(e.Reason, $"Transactions can be listed only while every node responds: {e.Message}");
-        }
-    }
+    public static async Task<object> ListAsync(ApiCall call) =>
+        (await call.Session.FastClient.Transactions.ListAsync(onlyOpen: false, call.Cancellation)).Select(t => Shown(call, t));
 
     public static async Task<object> DescribeAsync(ApiCall call) =>
         Shown(call, await call.Client.Transactions.DescribeAsync(call.Required("id"), call.Cancellation));

@@ -49,27 +49,17 @@ public sealed class TransactionsAdmin
 
     internal TransactionsAdmin(BrokerCalls calls) => _calls = calls;
 
-    /// <summary>Lists the transactional ids of all nodes in the cluster's metadata, ordered by id. Retries until each responds.</summary>
+    /// <summary>
+    /// Lists the transactional ids of the cluster, ordered by id. While a node is down, it retries until other nodes coordinate its ids.
+    /// </summary>
     /// <param name="onlyOpen">True leaves out ids whose last transaction is complete.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     public async Task<IReadOnlyList<TransactionDescription>> ListAsync(bool onlyOpen = false, CancellationToken cancellationToken = default)
     {
-        long begin = _calls.Options.TimeProvider.GetTimestamp();
-        for (int attempt = 1; ; attempt++)
-        {
-            ClusterMetadata cluster = await _calls.GetMetadataAsync([], cancellationToken).ConfigureAwait(false);
-            try
-            {
-                List<TransactionDescription>[] lists =
-                    await Task.WhenAll(cluster.Nodes.Select(node => ListAsync(node, onlyOpen, cancellationToken))).ConfigureAwait(false);
-                return [.. lists.SelectMany(static l => l).DistinctBy(static t => t.TransactionalId)
-                    .OrderBy(static t => t.TransactionalId, StringComparer.Ordinal)];
-            }
-            catch (LogBrokerException e)
-            {
-                await OffsetFinder.WaitOrThrowAsync(_calls, e, begin, attempt, cancellationToken).ConfigureAwait(false);
-            }
-        }
+        IEnumerable<TransactionInfo> listed = await new TransactionLister(_calls, onlyOpen).ListAsync(cancellationToken)
+            .ConfigureAwait(false);
+        return [.. listed.Select(Of).DistinctBy(static t => t.TransactionalId)
+            .OrderBy(static t => t.TransactionalId, StringComparer.Ordinal)];
     }
 
     /// <summary>Describes a transactional id.</summary>
@@ -100,21 +90,5 @@ public sealed class TransactionsAdmin
     {
         Check.Text(transactionalId, 1, short.MaxValue, nameof(transactionalId));
         return CoordinatorCalls.OfTransaction(_calls, transactionalId, onlyExisting: true);
-    }
-
-    private async Task<List<TransactionDescription>> ListAsync(BrokerNode node, bool onlyOpen, CancellationToken cancellation)
-    {
-        string server = _calls.Servers.AddressOf(node.NodeId) ?? node.Address;
-        var request = new ListTransactionsRequest { OnlyOpen = onlyOpen };
-        var transactions = new List<TransactionDescription>();
-        do
-        {
-            ListTransactionsResponse page =
-                await _calls.CallServerAsync(server, TransactionMethods.List, request, cancellation).ConfigureAwait(false);
-            transactions.AddRange(page.Transactions.Select(Of));
-            request.PageToken = page.NextPageToken;
-        }
-        while (request.PageToken.Length > 0);
-        return transactions;
     }
 }

@@ -19,7 +19,7 @@ internal sealed class ListTransactionsHandler(IBroker broker) : KafkaHandler<Lis
             return new ListTransactionsResponse { ErrorCode = (short)KafkaError.InvalidRegularExpression };
         }
 
-        Result<TransactionDescription[]> all = await broker.Transactions.List(call.Aborted);
+        Result<TransactionListing> all = await broker.Transactions.List(call.Aborted);
         long startedByMs = request.DurationFilter < 0
             ? long.MaxValue : DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - request.DurationFilter;
         HashSet<long> producers = [.. request.ProducerIdFilters];
@@ -30,7 +30,7 @@ internal sealed class ListTransactionsHandler(IBroker broker) : KafkaHandler<Lis
             UnknownStateFilters = [.. states.Except([.. Enum.GetNames<TransactionPhase>(), "Dead", "PrepareEpochFence"])],
             TransactionStates =
             [
-                .. from transaction in all.IsOk ? all.Value : []
+                .. from transaction in all.IsOk ? all.Value.Transactions : []
                    where call.Caller.MayDescribeTransactionalId(transaction.Id) && pattern?.IsMatch(transaction.Id) != false
                    where transaction.StartMs <= startedByMs
                    where producers.Count == 0 || producers.Contains(transaction.Producer.Id.Value)

@@ -195,7 +195,7 @@ public sealed class OperationTests(Chromium browser, SecuredCluster cluster)
     }
 
     [HeavyFact]
-    public async Task A_missing_permission_and_a_node_that_is_down_give_a_readable_error()
+    public async Task A_missing_permission_gives_a_readable_error_and_lists_work_with_a_node_down()
     {
         await using Tab guest = await cluster.SignInAsync(browser, "guest", "/console/topics");
         foreach (string page in (string[])["access", "user?user=admin", "acls", "quotas", "reassignments", "transaction?id=pay"])
@@ -208,7 +208,7 @@ public sealed class OperationTests(Chromium browser, SecuredCluster cluster)
         await cluster.WithoutNodeAsync(async () =>
         {
             await admin.Link("Transactions").ClickAsync();
-            await admin.SeesAsync("Transactions can be listed only while every node responds");
+            await Expect(admin.Page.Locator(".listing")).ToBeVisibleAsync();
             await admin.CheckLayoutAsync("transactions-node-down");
             await admin.Link("Access").ClickAsync();
             await Expect(admin.TableRow("viewer")).ToBeVisibleAsync();
