@@ -213,6 +213,12 @@ internal sealed class LogBrokerHealthCheck(LogBrokerClient client, LogBrokerHeal
         }
 
         data["lag." + group] = (object?)lag.Records ?? "?";
+        if (lag.HeldBack is > 0 and long heldBack)
+        {
+            data["heldBack." + group] = heldBack;
+            messages.Add(string.Create(CultureInfo.InvariantCulture, $"a transaction holds back {heldBack} offsets from group {group}"));
+        }
+
         long known = lag.Partitions.Sum(static p => p.Records ?? 0);
         TimeSpan age = lag.Partitions.Max(static p => p.Time) ?? TimeSpan.Zero;
         bool isLate = options.LagTimeDegraded is { } limit && age > limit;

@@ -25,7 +25,10 @@ internal readonly record struct FirstRecord(long AppendedMs, bool OnlyMarkersFol
         StableLog stable = replica.Context.Stable;
         Offset end = stable.LastStableOffset(bounds);
         FirstRecord first = Find(replica, stable, from, end, withAge);
-        return new PartitionEnd(start, first.OnlyMarkersFollow ? Offset.Min(from, end) : end, first.AppendedMs);
+        return new PartitionEnd(start, first.OnlyMarkersFollow ? Offset.Min(from, end) : end, first.AppendedMs)
+        {
+            Unstable = new UnstableOffsets(end, bounds.HighWatermark),
+        };
     }
 
     /// <summary>Looks for the first record in [from, end).</summary>

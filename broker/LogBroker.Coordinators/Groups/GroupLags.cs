@@ -32,7 +32,7 @@ internal sealed class GroupLags(
             "logbroker_consumer_group_rebalances_total", () => OfEachGroup(g => g.Rebalances), null,
             "Target assignment changes since this node became the coordinator.");
         meter.CreateObservableGauge(
-            "logbroker_consumer_group_lag", LagsByTopic, null,
+            "logbroker_consumer_group_lag", () => OfEachTopic(l => l.IsKnown ? l.Records : null), null,
             "Records between the committed offset and the end, per topic; counted from the log start for owned partitions with no commit.");
         meter.CreateObservableGauge(
             "logbroker_consumer_group_lag_max", () => OfEachGroup(g => MaxKnown(LagsOf(g, withAge: false), l => l.Records)), null,
@@ -41,6 +41,9 @@ internal sealed class GroupLags(
             "logbroker_consumer_group_lag_seconds",
             () => OfEachGroup(g => MaxKnown(LagsOf(g, withAge: true), l => l.AgeMs / 1000)), "s",
             "Time since the oldest record that the group has not committed was appended.");
+        meter.CreateObservableGauge(
+            "logbroker_consumer_group_held_back", () => OfEachTopic(l => l.HeldBack), null,
+            "Offsets from the oldest open transaction on that the group has not committed, per topic. The lag does not count them.");
     }
 
     private IEnumerable<GroupSnapshot> Snapshots() => coordinators.Host.All.SelectMany(c => c.Descriptions.Snapshots);
@@ -52,12 +55,13 @@ internal sealed class GroupLags(
         where known is not null
         select new Measurement<long>(known.Value, new KeyValuePair<string, object?>("group", g.Group));
 
-    /// <summary>A topic with any unknown partition lag has no series, because its sum would be too low.</summary>
-    private IEnumerable<Measurement<long>> LagsByTopic() => Snapshots().SelectMany(g => LagsOf(g, withAge: false)
+    /// <summary>A topic with an unknown value in any partition has no series, because its sum would be too low.</summary>
+    private IEnumerable<Measurement<long>> OfEachTopic(Func<GroupPartitionLag, long?> value) => Snapshots().SelectMany(g =>
+        LagsOf(g, withAge: false)
         .GroupBy(l => l.Topic, StringComparer.Ordinal)
-        .Where(t => t.All(l => l.IsKnown))
+        .Where(t => t.All(l => value(l) is not null))
         .Select(t => new Measurement<long>(
-            t.Sum(l => l.Records),
+            t.Sum(value) ?? 0,
             new KeyValuePair<string, object?>("group", g.Group),
             new KeyValuePair<string, object?>("topic", t.Key))));
 
@@ -99,12 +103,13 @@ internal sealed class GroupLags(
                 : _remoteEnds.Find(group.Group, position.Partition);
             IReadOnlyList<OffsetGap> gaps = cluster.Hosted.Find(topic)?.Info.GapsOf(partition.Index) ?? [];
             yield return known is not { } at
-                ? new GroupPartitionLag(topic, IsKnown: false, 0, 0)
+                ? new GroupPartitionLag(topic, IsKnown: false, 0, 0, HeldBack: null)
                 : new GroupPartitionLag(
                     topic,
                     IsKnown: true,
                     gaps.RecordsBetween(Offset.Max(at.Next, at.End.LogStart).Value, at.End.HighWatermark.Value),
-                    AgeMsOf(at, position.Next));
+                    AgeMsOf(at, position.Next),
+                    at.End.Unstable?.CountFrom(at.Next));
         }
     }
 
@@ -190,5 +195,6 @@ internal sealed class GroupLags(
     /// <param name="IsKnown">False until the partition's leader has reported.</param>
     /// <param name="Records">Records after the group's committed offset.</param>
     /// <param name="AgeMs">How long the first of them has been in the partition.</param>
-    private readonly record struct GroupPartitionLag(string Topic, bool IsKnown, long Records, long AgeMs);
+    /// <param name="HeldBack">Offsets after those that open transactions hold back; null if unknown.</param>
+    private readonly record struct GroupPartitionLag(string Topic, bool IsKnown, long Records, long AgeMs, long? HeldBack);
 }

@@ -11,7 +11,11 @@ namespace LogBroker.Coordinators;
 /// <param name="Committed">The sum of the committed offsets.</param>
 /// <param name="CommittedPartitions">The number of offsets in that sum.</param>
 public readonly record struct GroupTopicLag(
-    string Group, string Topic, int Members, long? Records, long? AgeMs, long Committed, int CommittedPartitions);
+    string Group, string Topic, int Members, long? Records, long? AgeMs, long Committed, int CommittedPartitions)
+{
+    /// <summary>The offsets after the lag that open transactions hold back; null while unknown for a partition.</summary>
+    public long? HeldBack { get; init; }
+}
 
 /// <summary>
 /// Computes the lag of all groups that this node coordinates, cheaply enough to repeat every few seconds. Lag comes from offsets in memory.
@@ -29,6 +33,9 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
 
     /// <summary>Requests for only the bounds of a remote log use this id. No group has it, because it is not valid UTF-16.</summary>
     private const string NoGroup = "\ud800";
+
+    /// <summary>No record follows this position, so its lookup reads nothing.</summary>
+    private static readonly Offset AfterAll = new(long.MaxValue);
 
     private readonly Dictionary<(string Group, string Topic), Reader> _readers = [];
     private readonly Dictionary<string, TopicBounds> _topics = [];
@@ -108,6 +115,7 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
         }
 
         long records = 0;
+        long? heldBack = 0;
         long small = 0;
         long committed = 0;
         int commits = 0;
@@ -128,9 +136,10 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
                 commits++;
             }
 
-            if (topic.Partitions[index] is not var (logStart, logEnd))
+            if (topic.Partitions[index] is not { LogStart: var logStart, HighWatermark: var logEnd } bounds)
             {
                 isKnown = false;
+                heldBack = null;
                 continue;
             }
 
@@ -138,6 +147,7 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
             long next = isAtEnd ? logEnd.Value : Math.Max(stored.Offset, logStart.Value);
             var backlog = new Backlog(index, next, topic.Info.GapsOf(index).RecordsBetween(next, logEnd.Value));
             records += backlog.Records;
+            heldBack += bounds.Unstable?.CountFrom(new Offset(next));
             if (backlog.Records <= MarkersMax)
             {
                 small += backlog.Records;
@@ -149,7 +159,10 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
             }
         }
 
-        reader.Lag = new GroupTopicLag(group.Group, topic.Name, group.Members, isKnown ? records : null, null, committed, commits);
+        reader.Lag = new GroupTopicLag(group.Group, topic.Name, group.Members, isKnown ? records : null, null, committed, commits)
+        {
+            HeldBack = heldBack,
+        };
         reader.Pass = _pass;
         reader.Worst = worst;
         reader.SmallLags = small;
@@ -173,7 +186,7 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
     {
         if (!_topics.TryGetValue(name, out TopicBounds? bounds) && hosted.Find(name) is { } topic)
         {
-            _topics[name] = bounds = new TopicBounds(topic.Info, new (Offset, Offset)?[topic.Partitions.Length]);
+            _topics[name] = bounds = new TopicBounds(topic.Info, new PartitionEnd?[topic.Partitions.Length]);
             for (int i = 0; i < topic.Partitions.Length; i++)
             {
                 bounds.Partitions[i] = BoundsOf(new PartitionId(bounds.Id, i), topic.Partitions[i]);
@@ -183,11 +196,11 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
         return bounds;
     }
 
-    private (Offset Start, Offset End)? BoundsOf(PartitionId id, HostedPartition partition)
+    private PartitionEnd? BoundsOf(PartitionId id, HostedPartition partition)
     {
         if (partition.Replica is { View.Serves: true } replica)
         {
-            return (Offset.Min(replica.Context.Start, replica.Log.Bounds.LogStart), replica.Context.LastStableOffset);
+            return FirstRecord.EndOf(replica, AfterAll, withAge: false);
         }
 
         if (partition.Leader == NodeId.None || partition.Leader == self.Id)
@@ -195,8 +208,8 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
             return null;
         }
 
-        _requests.Add(new RemotePosition(partition.Leader, NoGroup, new LagPosition(id, new Offset(long.MaxValue))));
-        return remote.Find(NoGroup, id) is { End: var end } ? (end.LogStart, end.HighWatermark) : null;
+        _requests.Add(new RemotePosition(partition.Leader, NoGroup, new LagPosition(id, AfterAll)));
+        return remote.Find(NoGroup, id)?.End;
     }
 
     private void TakeRemoteAge(Reader reader, TopicId topic)
@@ -237,8 +250,8 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
         }
     }
 
-    /// <summary>The log start and the last stable offset of each partition; null where they are unknown.</summary>
-    private sealed record TopicBounds(TopicInfo Info, (Offset Start, Offset End)?[] Partitions)
+    /// <summary>The bounds of each partition; null where they are unknown.</summary>
+    private sealed record TopicBounds(TopicInfo Info, PartitionEnd?[] Partitions)
     {
         public string Name => Info.Name;
 

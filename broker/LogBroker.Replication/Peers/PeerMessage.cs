@@ -162,6 +162,16 @@ public readonly record struct PartitionEnd(Offset LogStart, Offset HighWatermark
 {
     /// <summary>Returned by a node that does not lead the partition.</summary>
     public static PartitionEnd Unknown { get; } = new(Offset.None, Offset.None, 0);
+
+    /// <summary>The offsets that open transactions hold back; null if the sender does not report them.</summary>
+    public UnstableOffsets? Unstable { get; init; }
+}
+
+/// <summary>The offsets from a partition's last stable offset to its high watermark.</summary>
+public readonly record struct UnstableOffsets(Offset From, Offset Until)
+{
+    /// <summary>Counts those that a group at <paramref name="next"/> has not passed.</summary>
+    public long CountFrom(Offset next) => Math.Max(0, Until.Value - Math.Max(From.Value, next.Value));
 }
 
 /// <summary>

@@ -267,6 +267,7 @@ internal static class PeerTranslation
                 LogStart = e.LogStart.Value,
                 HighWatermark = e.HighWatermark.Value,
                 FirstMs = e.FirstMs,
+                Unstable = e.Unstable is { } held ? new() { FromOffset = held.From.Value, UntilOffset = held.Until.Value } : null,
             }),
         },
     };
@@ -277,8 +278,14 @@ internal static class PeerTranslation
             .. PeerChecks.AtMost(report.Ends, "ends", PartitionEndsQuery.PositionsMax).Select(e => new PartitionEnd(
                 PeerChecks.Offset(new Offset(e.LogStart)),
                 PeerChecks.Offset(new Offset(e.HighWatermark)),
-                Math.Max(0, e.FirstMs))),
+                Math.Max(0, e.FirstMs))
+            {
+                Unstable = e.Unstable is { } held ? ToMessage(held) : null,
+            }),
         ]);
+
+    private static UnstableOffsets ToMessage(Wire.EndsTold.Types.Unstable held) =>
+        new(PeerChecks.Offset(new Offset(held.FromOffset)), PeerChecks.Offset(new Offset(held.UntilOffset)));
 
     private static Wire.ClusterOffered ToWire(ClusterOffered offered) => new()
     {

@@ -157,6 +157,7 @@ internal sealed partial class NodeSampler(Broker broker, NodeTraffic traffic, Ti
     private void AddGroup(in GroupTopicLag group, double seconds)
     {
         SampleSubject subject = Store.Find(SampleKind.Group, group.Group, group.Topic);
+        subject.HeldBack = group.HeldBack ?? double.NaN;
         double committed = subject.GrowthTo(group.Committed, 0, group.CommittedPartitions).First;
         Store.Add(subject, group.Records ?? double.NaN, committed / seconds, (group.AgeMs / 1000.0) ?? double.NaN, group.Members);
     }

@@ -118,6 +118,11 @@ internal sealed class SampleStore(long intervalMs)
             ];
             response.Names.AddRange(Array.ConvertAll(subjects, s => s.Name));
             response.Topics.AddRange(Array.ConvertAll(subjects, s => s.Topic));
+            if (request.Kind == SampleKind.Group)
+            {
+                response.HeldBack.AddRange(Array.ConvertAll(subjects, s => s.HeldBack));
+            }
+
             foreach (SampleMeasure measure in request.Measures)
             {
                 int ring = RingOf(request.Kind, measure);

@@ -19,6 +19,9 @@ internal sealed class SampleSubject(SampleKind kind, string name, string topic)
     /// <summary>The slot of its last sample; 0 for none.</summary>
     public long LastSlot { get; set; }
 
+    /// <summary>Of a group: the offsets that open transactions held back at the last sample; NaN if unknown.</summary>
+    public double HeldBack { get; set; } = double.NaN;
+
     /// <summary>Tells a topic from an earlier one of the same name.</summary>
     public int Generation { get; init; }
 

@@ -6,11 +6,14 @@ internal enum LagTrend
     /// <summary>There are too few samples yet.</summary>
     Unknown,
 
-    /// <summary>There is no lag.</summary>
+    /// <summary>There is no lag, and nothing is held back.</summary>
     CaughtUp,
 
     /// <summary>The lag is no more than what gathers between two commits.</summary>
     KeepingUp,
+
+    /// <summary>There is no lag, but an open transaction holds back offsets.</summary>
+    HeldBack,
 
     Shrinking,
 
@@ -37,9 +40,13 @@ internal sealed record Lag(double? Records, double? Seconds, double? Slope, doub
     /// <summary>A slope below this share of the rate is noise.</summary>
     private const double SteadyShare = 0.02;
 
+    /// <summary>The offsets after the lag that open transactions hold back from a group.</summary>
+    public double? HeldBack { get; init; } = 0;
+
     public LagTrend Trend => this switch
     {
-        { Records: null } => LagTrend.Unknown,
+        { Records: null } or { Records: 0, HeldBack: null } => LagTrend.Unknown,
+        { Records: 0, HeldBack: > 0 } => LagTrend.HeldBack,
         { Records: 0 } => LagTrend.CaughtUp,
         { IsEmpty: true, Rate: null or 0 } => LagTrend.Stalled,
         { Rate: > 0 } when Slope > Rate / 4 && Records > KeepingUpSeconds * Rate => LagTrend.Growing,
@@ -66,5 +73,8 @@ internal sealed record Lag(double? Records, double? Seconds, double? Slope, doub
         Seconds is null || other.Seconds is null ? Seconds ?? other.Seconds : Math.Max(Seconds.Value, other.Seconds.Value),
         Slope + other.Slope,
         Rate is null || other.Rate is null ? Rate ?? other.Rate : Rate + other.Rate,
-        IsEmpty && other.IsEmpty);
+        IsEmpty && other.IsEmpty)
+    {
+        HeldBack = HeldBack + other.HeldBack,
+    };
 }

@@ -45,6 +45,10 @@ internal static class LatestSamples
                 var lag = new Lag(
                     ValueOf(table, 0, row), ValueOf(table, 1, row), Rounded(table.Columns[0].Slopes[row]), rate,
                     IsEmpty: isGroup && ValueOf(table, 3, row) == 0);
+                if (isGroup)
+                {
+                    lag = lag with { HeldBack = row < table.HeldBack.Count ? Rounded(table.HeldBack[row]) : null };
+                }
 
                 // Nodes share a queue. Two report the same group only while its coordinator moves.
                 ref TopicLag? sum = ref CollectionsMarshal.GetValueRefOrAddDefault(lags, (table.Names[row], table.Topics[row]), out _);

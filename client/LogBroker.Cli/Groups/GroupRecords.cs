@@ -39,6 +39,7 @@ internal static partial class GroupRecords
         record.Add("coordinatorNodeId", group.CoordinatorNodeId);
         record.Add("rebalances", group.Rebalances);
         Lag(record, lag.Records, lag.Time);
+        HeldBack(record, lag.HeldBack);
         record.Add("waitingFor", group.WaitingFor, null, group.WaitingFor.Length > 0);
         record.Add(
             "waitingMs", (long)group.Waiting.TotalMilliseconds, HumanSize.Duration(group.Waiting), group.WaitingFor.Length > 0);
@@ -87,7 +88,8 @@ internal static partial class GroupRecords
         '\n',
         group.Members.Select(m => $"{m.MemberId} {m.Epoch} {m.State} {string.Join(' ', m.Held)} {string.Join(' ', m.Revoking)}")
             .Concat(group.Members.Select(m => m.WaitReason))
-            .Concat(group.Partitions.Select(p => $"{p.Topic}/{p.Partition} {p.MemberId} {p.Committed} {p.LogStart} {p.HighWatermark}"))
+            .Concat(group.Partitions.Select(
+                p => $"{p.Topic}/{p.Partition} {p.MemberId} {p.Committed} {p.LogStart} {p.HighWatermark} {p.HeldBack}"))
             .Append($"{group.State} {group.Epoch} {group.CoordinatorNodeId} {Countdown().Replace(group.WaitingFor, "")}"));
 
     /// <summary>Lists the members with their client ids and addresses.</summary>
@@ -125,6 +127,7 @@ internal static partial class GroupRecords
         };
         Lag(record, lag is { Records: 0 } ? 0 : partition.Lag, lag?.Time); // lag.Records is 0 if only transaction markers follow
         record.Add("memberId", partition.MemberId);
+        HeldBack(record, lag is null ? partition.HeldBack : lag.HeldBack);
         record.Add("committedAtMs", partition.CommittedAt?.ToUnixTimeMilliseconds(), null, false);
         record.Add("metadata", partition.Metadata, null, false);
         return record;
@@ -136,6 +139,9 @@ internal static partial class GroupRecords
         record.Add("lag", records, records is { } count ? HumanSize.Count(count) : "?");
         record.Add("lagMs", time is { } span ? (long)span.TotalMilliseconds : null, time is { } age ? HumanSize.Duration(age) : "?");
     }
+
+    private static void HeldBack(OutputRecord record, long? offsets) =>
+        record.Add("heldBack", offsets, offsets is { } count ? HumanSize.Count(count) : "?");
 
     /// <summary>Matches the countdown at the end of the <c>WaitingFor</c> text.</summary>
     [GeneratedRegex(@" in \d+ ms$")]

@@ -122,11 +122,12 @@ internal sealed class TopSampler : IAsyncDisposable
         return new OutputRecord
         {
             { "group", group.Group },
-            { "lagRecords", lag?.Records, Count(lag?.Records) },
+            { "lagRecords", lag?.Records, Count(lag?.Records) + (lag?.HeldBack > 0 ? $" (+{Count(lag.HeldBack)})" : "") },
             { "lagMs", (long?)lag?.Time?.TotalMilliseconds, lag?.Time == TimeSpan.Zero ? "0" : Time(lag?.Time) },
             { "committedPerSecond", rate, Rate(rate) },
             { "members", group.Members },
             { "state", group.State.ToString().ToLowerInvariant() },
+            { "heldBack", lag?.HeldBack, Count(lag?.HeldBack) },
         };
     }
 }

@@ -16,7 +16,7 @@ internal sealed class TopScreen(CommandContext context)
     private readonly TopPane[] _panes =
     [
         new("topics", ["TOPIC", "RECORDS/S", "BYTES/S", "RECORDS", "SIZE", "PARTITIONS"], sortedBy: 1),
-        new("groups", ["GROUP", "LAG", "LAG TIME", "COMMITTED/S", "MEMBERS", "STATE"], sortedBy: 1),
+        new("groups", ["GROUP", "LAG", "LAG TIME", "COMMITTED/S", "MEMBERS", "STATE", "HELD BACK"], sortedBy: 1),
         new("nodes", ["NODE", "STATE", "LEADS", "LOGS", "DISK FREE", "UPTIME", "ADDRESS"], sortedBy: 0),
     ];
 

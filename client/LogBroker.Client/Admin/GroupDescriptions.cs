@@ -184,7 +184,7 @@ public sealed record GroupMember
 /// <param name="Partition">Its number, from 0.</param>
 /// <param name="MemberId">The member that owns it; empty for none.</param>
 /// <param name="Committed">The next offset to read; -1 when nothing is committed.</param>
-/// <param name="HighWatermark">The end of the partition; -1 when its leader was unavailable.</param>
+/// <param name="HighWatermark">The end of the partition: its last stable offset; -1 when its leader was unavailable.</param>
 /// <param name="CommittedAt">When it was committed; null when nothing is.</param>
 /// <param name="Metadata">The metadata that was stored with the commit.</param>
 public sealed record GroupPartition(
@@ -198,6 +198,12 @@ public sealed record GroupPartition(
     /// committed it counts from the start of the partition, where <see cref="AutoOffsetReset.Earliest"/> begins.
     /// </summary>
     public long? Lag => LagFrom < 0 || HighWatermark < 0 ? null : Gaps.RecordsBetween(LagFrom, HighWatermark);
+
+    /// <summary>
+    /// Offsets that the group has not committed, from the oldest open transaction on. Readers of committed records cannot get them yet, and
+    /// <see cref="Lag"/> does not count them. Null when the leader was unavailable.
+    /// </summary>
+    public long? HeldBack { get; init; }
 
     internal IReadOnlyList<OffsetGap> Gaps { get; init; } = [];
 
@@ -213,6 +219,12 @@ public sealed record GroupLag(string Group, IReadOnlyList<PartitionLag> Partitio
 {
     /// <summary>The total lag in records; null if that of any partition is not known.</summary>
     public long? Records => Partitions.Any(static p => p.Records is null) ? null : Partitions.Sum(static p => p.Records);
+
+    /// <summary>
+    /// The offsets that open transactions hold back; null if unknown for any partition. The group has caught up only if both this and
+    /// <see cref="Records"/> are 0.
+    /// </summary>
+    public long? HeldBack => Partitions.Any(static p => p.HeldBack is null) ? null : Partitions.Sum(static p => p.HeldBack);
 
     /// <summary>The largest time lag of any partition; zero without lag, null if one is unknown or times were not requested.</summary>
     public TimeSpan? Time
@@ -233,7 +245,7 @@ public sealed record GroupLag(string Group, IReadOnlyList<PartitionLag> Partitio
 /// <param name="Topic">The topic.</param>
 /// <param name="Partition">Its number, from 0.</param>
 /// <param name="Committed">The next offset to read; -1 when nothing is committed.</param>
-/// <param name="HighWatermark">The end of the partition; -1 when its leader was unavailable.</param>
+/// <param name="HighWatermark">The end of the partition: its last stable offset; -1 when its leader was unavailable.</param>
 /// <param name="Records">
 /// Records between the two, or from the start of the partition when nothing is committed or the committed record was deleted; null when one
 /// of them is not known.
@@ -243,7 +255,11 @@ public sealed record GroupLag(string Group, IReadOnlyList<PartitionLag> Partitio
 /// </param>
 /// <param name="MemberId">The member that owns it; empty for none.</param>
 public sealed record PartitionLag(
-    string Topic, int Partition, long Committed, long HighWatermark, long? Records, TimeSpan? Time, string MemberId);
+    string Topic, int Partition, long Committed, long HighWatermark, long? Records, TimeSpan? Time, string MemberId)
+{
+    /// <summary>As <see cref="GroupPartition.HeldBack"/>.</summary>
+    public long? HeldBack { get; init; }
+}
 
 /// <summary>A group's committed offset of one partition.</summary>
 /// <param name="Topic">The topic.</param>

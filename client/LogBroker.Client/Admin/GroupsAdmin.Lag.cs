@@ -7,8 +7,13 @@ public sealed partial class GroupsAdmin
 {
     private const int DescriptionsAtATimeMax = 8;
 
+    /// <summary>Each time costs the broker a read, and a cluster may have very many abandoned groups.</summary>
+    private const int TimesOfEmptyGroupsMax = 2_000;
+
     /// <summary>As <see cref="ListAsync"/>, with the lag of each group. It takes a few calls per node, and none per group.</summary>
-    /// <param name="withTime">See <see cref="GetLagAsync"/>.</param>
+    /// <param name="withTime">
+    /// See <see cref="GetLagAsync"/>. For groups without members, only the 2,000 most recently committed positions get a time.
+    /// </param>
     /// <param name="cancellationToken">Ends the wait.</param>
     public async Task<IReadOnlyList<GroupWithLag>> ListWithLagAsync(bool withTime = true, CancellationToken cancellationToken = default)
     {
@@ -20,7 +25,9 @@ public sealed partial class GroupsAdmin
             .ConfigureAwait(false);
         GroupPartition[] measured = await AddBoundsAsync([.. partitions.SelectMany(static p => p ?? [])], cancellationToken)
             .ConfigureAwait(false);
-        PartitionLag[] lags = await LagsOfAsync(measured, withTime, cancellationToken).ConfigureAwait(false);
+        IEnumerable<bool> hasMembers = groups.SelectMany((g, i) => Enumerable.Repeat(g.Summary.Members > 0, partitions[i]?.Length ?? 0));
+        PartitionLag[] lags = await LagsOfAsync(measured, withTime ? ChooseTimed(measured, hasMembers) : [], cancellationToken)
+            .ConfigureAwait(false);
         var listed = new GroupWithLag[groups.Length];
         for (int i = 0, from = 0; i < groups.Length; i++)
         {
@@ -51,8 +58,22 @@ public sealed partial class GroupsAdmin
         async Task<GroupLag> MeasureAsync()
         {
             GroupDescription described = await DescribeAsync(group, cancellationToken).ConfigureAwait(false);
-            return new GroupLag(group, await LagsOfAsync(described.Partitions, withTime, cancellationToken).ConfigureAwait(false));
+            IReadOnlyList<GroupPartition> timed = withTime ? described.Partitions : [];
+            return new GroupLag(group, await LagsOfAsync(described.Partitions, timed, cancellationToken).ConfigureAwait(false));
         }
+    }
+
+    /// <summary>Chooses the partitions of a list whose time lag is looked up.</summary>
+    private static GroupPartition[] ChooseTimed(GroupPartition[] measured, IEnumerable<bool> hasMembers)
+    {
+        ILookup<bool, GroupPartition> lagging =
+            measured.Zip(hasMembers).Where(static p => p.First.Lag > 0).ToLookup(static p => p.Second, static p => p.First);
+        return
+        [
+            .. lagging[true],
+            .. lagging[false].OrderByDescending(static p => p.CommittedAt).DistinctBy(static p => (p.Id, p.LagFrom))
+                .Take(TimesOfEmptyGroupsMax),
+        ];
     }
 
     /// <summary>
@@ -70,18 +91,18 @@ public sealed partial class GroupsAdmin
         }
     }
 
-    private async Task<PartitionLag[]> LagsOfAsync(IReadOnlyList<GroupPartition> measured, bool withTime, CancellationToken cancellation)
+    private async Task<PartitionLag[]> LagsOfAsync(
+        IReadOnlyList<GroupPartition> measured, IReadOnlyList<GroupPartition> timed, CancellationToken cancellation)
     {
         using var deadline = new CancellationTokenSource(_calls.Options.RequestTimeout, _calls.Options.TimeProvider);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
-        Dictionary<(TopicPartition, Position), ListedOffset> ages =
-            withTime ? await AgesOfAsync(measured, either.Token).ConfigureAwait(false) : [];
+        Dictionary<(TopicPartition, Position), ListedOffset> ages = await AgesOfAsync(timed, either.Token).ConfigureAwait(false);
         PartitionLag[] partitions = [.. measured.Select(p =>
         {
             ListedOffset? listed = p.Lag > 0 ? ages.GetValueOrDefault((p.Id, LagStartOf(p))) : null;
             long? lag = listed is { OnlyMarkersFollow: true } ? 0 : p.Lag;
             TimeSpan? time = lag == 0 ? TimeSpan.Zero : listed?.Age;
-            return new PartitionLag(p.Topic, p.Partition, p.Committed, p.HighWatermark, lag, time, p.MemberId);
+            return new PartitionLag(p.Topic, p.Partition, p.Committed, p.HighWatermark, lag, time, p.MemberId) { HeldBack = p.HeldBack };
         })];
         cancellation.ThrowIfCancellationRequested();
         return partitions;

@@ -141,32 +141,51 @@ public sealed partial class GroupsAdmin
         .Except(reply.Partitions.Select(static p => new TopicPartition(p.Topic, p.Partition)))
         .Select(static p => new GroupPartition(p.Topic, p.Partition, string.Empty, -1, -1, null, string.Empty));
 
-    /// <summary>Adds the log start and the end of each partition, if its leader is available.</summary>
+    /// <summary>Adds the log start, the end and the offsets held back of each partition, if its leader is available.</summary>
     private async Task<GroupPartition[]> AddBoundsAsync(GroupPartition[] partitions, CancellationToken cancellation)
     {
+        TopicPartition[][] byTopic = await Task.WhenAll(partitions.Select(static p => p.Id).Distinct()
+            .GroupBy(static p => p.Topic, StringComparer.Ordinal)
+            .Select(t => ExistingAsync(t.Key, [.. t], cancellation))).ConfigureAwait(false);
+        TopicPartition[] existing = [.. byTopic.SelectMany(static t => t)];
         Dictionary<TopicPartition, ListedOffset>[] bounds = await Task.WhenAll(
-            BoundsAsync(partitions, Position.Start, cancellation),
-            BoundsAsync(partitions.Where(static p => p.HighWatermark < 0), Position.End, cancellation)).ConfigureAwait(false);
-        return
-        [
-            .. partitions.Select(p => p with
+            BoundsAsync(existing, Position.Start, ReadIsolation.Committed, cancellation),
+            BoundsAsync(existing, Position.End, ReadIsolation.Uncommitted, cancellation)).ConfigureAwait(false);
+        Dictionary<TopicPartition, ListedOffset> starts = bounds[0];
+        Dictionary<TopicPartition, ListedOffset> highWatermarks = bounds[1];
+
+        // The last stable offset is read after the high watermark, so that records appended in between do not count as held back.
+        IEnumerable<TopicPartition> mayBeOpen =
+            partitions.Where(p => p.HighWatermark < highWatermarks.GetValueOrDefault(p.Id)?.Offset).Select(static p => p.Id).Distinct();
+        Dictionary<TopicPartition, ListedOffset> ends =
+            await BoundsAsync(mayBeOpen, Position.End, ReadIsolation.Committed, cancellation).ConfigureAwait(false);
+        return [.. partitions.Select(WithBounds)];
+
+        GroupPartition WithBounds(GroupPartition partition)
+        {
+            ListedOffset? start = starts.GetValueOrDefault(partition.Id);
+            long? end = ends.GetValueOrDefault(partition.Id)?.Offset;
+            GroupPartition bounded = CommittedPositions.Resolve(partition with
             {
-                HighWatermark = p.HighWatermark >= 0 ? p.HighWatermark : bounds[1].GetValueOrDefault(p.Id)?.Offset ?? -1,
-                LogStart = bounds[0].GetValueOrDefault(p.Id)?.Offset ?? -1,
-                Gaps = bounds[0].GetValueOrDefault(p.Id)?.Gaps ?? [],
-            }).Select(CommittedPositions.Resolve),
-        ];
+                HighWatermark = end ?? partition.HighWatermark,
+                LogStart = start?.Offset ?? -1,
+                Gaps = start?.Gaps ?? [],
+            });
+            if (highWatermarks.GetValueOrDefault(partition.Id) is not { } last || (end is null && partition.HighWatermark < last.Offset))
+            {
+                return bounded;
+            }
+
+            return bounded with { HeldBack = Math.Max(0, last.Offset - Math.Max(bounded.HighWatermark, bounded.Committed)) };
+        }
     }
 
     /// <summary>The start or end offsets of the partitions whose leaders are available.</summary>
     private async Task<Dictionary<TopicPartition, ListedOffset>> BoundsAsync(
-        IEnumerable<GroupPartition> partitions, Position position, CancellationToken cancellation)
+        IEnumerable<TopicPartition> partitions, Position position, ReadIsolation isolation, CancellationToken cancellation)
     {
-        TopicPartition[][] existing = await Task.WhenAll(partitions
-            .GroupBy(static p => p.Topic, static p => p.Id, StringComparer.Ordinal)
-            .Select(t => ExistingAsync(t.Key, [.. t.Distinct()], cancellation))).ConfigureAwait(false);
-        IReadOnlyList<ListedOffset?> listed = await new OffsetFinder(_calls, _metadata).ListKnownAsync(
-            [.. existing.SelectMany(static t => t).Select(p => (p, position))], cancellation).ConfigureAwait(false);
+        IReadOnlyList<ListedOffset?> listed = await new OffsetFinder(_calls, _metadata) { Isolation = isolation }
+            .ListKnownAsync([.. partitions.Select(p => (p, position))], cancellation).ConfigureAwait(false);
         return listed.OfType<ListedOffset>().ToDictionary(static o => new TopicPartition(o.Topic, o.Partition));
     }
 

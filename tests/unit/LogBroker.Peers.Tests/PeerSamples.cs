@@ -65,7 +65,12 @@ internal static class PeerSamples
         new OffsetsTopicRequest(),
         new FeatureRequest(ClusterFeature.Transactions),
         new PartitionEndsQuery(5, [new LagPosition(Partition, new Offset(7)), new LagPosition(Partition with { Index = 0 }, Offset.None)]),
-        new PartitionEndsReport(5, [new PartitionEnd(new Offset(3), new Offset(9), 1_700_000_000_000), PartitionEnd.Unknown]),
+        new PartitionEndsReport(
+            5,
+            [
+                new PartitionEnd(new Offset(3), new Offset(9), 1_700_000_000_000) { Unstable = new(new Offset(9), new Offset(12)) },
+                PartitionEnd.Unknown,
+            ]),
         new ForwardedRequest(Guid.NewGuid(), new byte[] { 0, 19, 0, 7 }),
         new BootstrapReport(true, null),
         new BootstrapReport(false, new ClusterId(Guid.NewGuid())),

@@ -1,7 +1,7 @@
 // One consumer group: members, lag, and the reset of its offsets.
 import { groupDeadLetters } from '../dead-letters/letter-table.js';
 import { historySection, namesOrNone } from '../samples/history.js';
-import { lagColumns } from '../samples/lag.js';
+import { heldBackNote, lagColumns } from '../samples/lag.js';
 import { perSecond, units } from '../samples/units.js';
 import { ask, topicAddress } from '../shared/api.js';
 import { visible } from '../shared/bytes.js';
@@ -37,8 +37,8 @@ const partitionColumns = [
     ['Member', one => one.owner || unknown, 'wide', one => one.owner],
     ['Committed', one => count(one.committed), 'number.wide', one => one.committed],
     ['End', one => count(one.highWatermark), 'number.wide', one => one.highWatermark],
-    ['Lag', one => h('span.gauge', count(one.records), meter(`Lag of ${nameOf(one)}`, one.records ?? 0, one.most)), 'number',
-        one => one.records],
+    ['Lag', one => [h('span.gauge', count(one.records), meter(`Lag of ${nameOf(one)}`, one.records ?? 0, one.most)),
+        heldBackNote(one.heldBack)], 'number', one => one.records],
     ['Lag in time', one => duration(one.time), 'number', one => one.time],
 ];
 
@@ -100,7 +100,8 @@ export function groupView({ query, signal }) {
                 h('small', `It waits for ${visible(group.waitingFor)}.`))),
             h('div', transactions.map(blocker)),
             stats(['State', stateBadge(group.state)], ['Members', count(group.members.length)],
-                ['Lag in records', count(lag?.records)], ['Lag in time', duration(lag?.time)]),
+                ['Lag in records', count(lag?.records)], ['Lag in time', duration(lag?.time)],
+                ...(lag?.heldBack ? [['Held back', count(lag.heldBack)]] : [])),
             kept(deadLetters),
             kept(history),
             h('div', sampled.topics.length > 1 && section('Topics', topicList.of(sampled.topics))),

@@ -1,14 +1,16 @@
 // The lag of a group or queue in words: whether it grows, and when it will be gone.
 import { groupAddress, withQuery } from '../shared/api.js';
-import { counted, duration, unknown } from '../shared/format.js';
+import { h } from '../shared/dom.js';
+import { count, counted, duration, unknown } from '../shared/format.js';
 import { badge } from '../shared/widgets.js';
 import { perSecond } from './units.js';
 
-/** @typedef {'unknown' | 'caughtUp' | 'keepingUp' | 'shrinking' | 'steady' | 'stalled' | 'growing'} Trend */
+/** @typedef {'unknown' | 'caughtUp' | 'keepingUp' | 'heldBack' | 'shrinking' | 'steady' | 'stalled' | 'growing'} Trend */
 
 /**
  * @typedef {object} Lag
  * @property {number | null} records
+ * @property {number | null} heldBack The offsets after the lag that open transactions hold back.
  * @property {number | null} seconds The age of the next record.
  * @property {number | null} slope The change per second.
  * @property {number | null} rate The records that are committed or finished per second.
@@ -20,7 +22,7 @@ import { perSecond } from './units.js';
 /** @typedef {{ name: string, topic: string, lag: Lag }} TopicLag */
 
 /** @type {Trend[]} From the best to the worst. */
-const trends = ['caughtUp', 'keepingUp', 'shrinking', 'steady', 'stalled', 'growing'];
+const trends = ['caughtUp', 'keepingUp', 'heldBack', 'shrinking', 'steady', 'stalled', 'growing'];
 
 /** @param {Lag | null} lag */
 export const trendRank = lag => (lag && lag.trend !== 'unknown' ? trends.indexOf(lag.trend) : null);
@@ -32,7 +34,13 @@ export const isBehind = lag => trends.indexOf(lag.trend) >= trends.indexOf('shri
  * A lag is bad while it grows.
  * @param {Lag} lag
  */
-export const lagKind = lag => (!isBehind(lag) ? 'good' : lag.trend !== 'steady' && (lag.slope || 0) > 0 ? 'bad' : 'warn');
+export function lagKind(lag) {
+    if (!isBehind(lag)) return lag.trend === 'heldBack' ? 'warn' : 'good';
+    return lag.trend !== 'steady' && (lag.slope || 0) > 0 ? 'bad' : 'warn';
+}
+
+/** @param {number | null | undefined} offsets */
+export const heldBackNote = offsets => (offsets ? h('small', `${count(offsets)} held back by a transaction`) : null);
 
 /** @type {(kind: string, name: string) => string} */
 export const readerAddress = (kind, name) => (kind === 'group' ? groupAddress(name) : withQuery('/console/queue', { name }));
@@ -54,6 +62,7 @@ export function trendText(lag) {
         unknown,
         caughtUp: 'Caught up',
         keepingUp: 'Keeps up',
+        heldBack: 'Held back',
         shrinking: `Gone in ${roughly(lag.goneIn || 0)}`,
         steady: 'Stays behind',
         stalled: (lag.slope || 0) > 0 ? `Stalled, ${grows.toLowerCase()}` : 'Stalled',
@@ -83,7 +92,7 @@ export function lagPredicate(lag) {
  * @returns {import('../shared/list.js').Column<Row>[]}
  */
 export const lagColumns = lagCell => [
-    ['Lag', lagCell, 'number', ({ lag }) => lag && lag.records],
+    ['Lag', row => [lagCell(row), heldBackNote(row.lag && row.lag.heldBack)], 'number', ({ lag }) => lag && lag.records],
     ['Trend', ({ lag }) => trendBadge(lag), 'trend', ({ lag }) => lag && trendRank(lag)],
     ['Behind by', ({ lag }) => duration(lag && lag.seconds), 'number.wide', ({ lag }) => lag && lag.seconds],
 ];

@@ -18,6 +18,7 @@ internal static partial class MetricNames
     [
         "logbroker_consumer_group_members{", "logbroker_consumer_group_rebalances_total{",
         "logbroker_consumer_group_lag{", "logbroker_consumer_group_lag_max{", "logbroker_consumer_group_lag_seconds{",
+        "logbroker_consumer_group_held_back{",
     ];
 
     public static async Task<IReadOnlyList<string>> AfterWorkAsync(CancellationToken cancellation)
