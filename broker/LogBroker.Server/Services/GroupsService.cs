@@ -154,9 +154,9 @@ internal sealed class GroupsService(IBroker broker, LocalNodeInfo facts)
                 if (request.WithDescriptions && described[i].IsOk)
                 {
                     chunk[i].Description = GroupMessages.ToMessage(described[i].Value, broker.Topics);
-                    bytes += chunk[i].CalculateSize();
                 }
 
+                bytes += chunk[i].CalculateSize();
                 response.Groups.Add(chunk[i]);
             }
         }

@@ -28,8 +28,9 @@ export function groupsView({ signal }) {
         none: () => empty('No consumer groups yet', 'One appears when a consumer joins it: ',
             h('code', 'logbroker consume orders --group billing')),
     });
+    const load = () => ask('GET groups', { filter: new URLSearchParams(location.search).get('filter') ?? '' }, { signal });
     return [
         heading('Consumer groups'),
-        refreshed(signal, () => ask('GET groups', {}, { signal }), loaded => [gapNotice(loaded.gaps), groups.of(loaded.groups)]),
+        refreshed(signal, load, loaded => [gapNotice(loaded.gaps), groups.of(loaded.groups)]),
     ];
 }
