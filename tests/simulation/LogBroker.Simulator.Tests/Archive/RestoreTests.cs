@@ -30,6 +30,17 @@ public sealed class RestoreTests
         Assert.Equal(nodesAfter < nodesBefore, planned.Source.Losses.Any(l => l.Contains("fewer replicas", StringComparison.Ordinal)));
     }
 
+    [Fact]
+    public void A19_AMirroredAclIsRestoredWithItsSourceAndItsFeature()
+    {
+        using ArchiveScript lost = Filled(nodes: 1, aclSource: "east");
+        using var s = new ArchiveScript(nodes: 3, lost.Store.Objects, seed: 2);
+        AssertRestores(s);
+        Broker restored = s.Leader(ClusterLog).Node.Broker!;
+        Assert.Equal(["east"], Assert.Single(restored.Access.State.MirrorSources).Value);
+        Assert.Contains(ClusterFeature.MirroredAcls, restored.Features.InUse);
+    }
+
     /// <summary>With LOGBROKER_RECORD_ARCHIVE=1 it writes the store instead; do that only for a new version of the format.</summary>
     [Fact]
     public void AStoreOfTheFirstFormatIsRestored()
@@ -267,7 +278,7 @@ public sealed class RestoreTests
     }
 
     /// <summary>Offsets 5 to 19 of "t" are archived, "table" has two of three keys left, and the group "late" is at the end.</summary>
-    private static ArchiveScript Filled(int nodes)
+    private static ArchiveScript Filled(int nodes, string? aclSource = null)
     {
         ArchiveScript s = new ArchiveScript(nodes).WithArchivedRecords(20);
         Assert.True(s.Call(T, b => b.DeleteRecords(T, new Offset(5), false, default)).IsOk);
@@ -287,9 +298,8 @@ public sealed class RestoreTests
         }
 
         var rule = new AccessRule("User:ann", AccessOperation.Read, AccessResource.Topic, "t");
-        AccessChange[] rules =
-            [new AccessChange.OfRule(rule, true), new AccessChange.OfRule(rule with { Name = "mirrored" }, true) { MirrorSource = "east" }];
-        s.Script.Request(b => new ValueTask<Result<AccessChange[]>>(b.Access.Change(_ => rules, default)));
+        var added = new AccessChange.OfRule(rule, true) { MirrorSource = aclSource };
+        s.Script.Request(b => new ValueTask<Result<AccessChange[]>>(b.Access.Change(_ => [added], default)));
         s.UntilUploaded();
         return s;
     }
@@ -318,10 +328,7 @@ public sealed class RestoreTests
         Assert.Equal(
             ["2 c=3", "3 a=4"], table.Where(r => r.Value is not null).Select(r => $"{r.Offset} {Text(r.Key)}={Text(r.Value)}").Order());
         Assert.Equal(new Offset(5 + Gap), s.TryWrite(Table, "d", "5").BaseOffset);
-        AccessState access = s.Leader(ClusterLog).Node.Broker!.Access.State;
-        Assert.Equal(2, access.Rules.Count);
-        Assert.Equal(["mirrored east"], access.MirrorSources.Select(entry => $"{entry.Key.Name} {entry.Value.Single()}"));
-        Assert.Contains(ClusterFeature.MirroredAcls, s.Leader(ClusterLog).Node.Broker!.Features.InUse);
+        Assert.Equal(1, s.Leader(ClusterLog).Node.Broker!.Access.State.Rules.Count);
         Assert.InRange(s.Leader(ClusterLog).Node.Broker!.Cluster.Metadata.State.NextProducerId.Value, Gap, long.MaxValue);
         return report;
     }
