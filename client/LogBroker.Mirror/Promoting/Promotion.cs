@@ -119,7 +119,8 @@ internal sealed class Promotion(MirrorClusters clusters)
     {
         SyncedTopic[] topics = await new TopicSync(clusters).RunAsync(listing, ct);
         SyncedGroup[] groups = await new OffsetSync(clusters).RunAsync(p => _logs.GetValueOrDefault(p)?.End, ct);
-        MirrorNote[] notes = [.. topics.SelectMany(t => t.Notes), .. groups.SelectMany(g => new[] { g.Note, g.Ahead }).OfType<MirrorNote>()];
+        MirrorNote[] notes =
+            [.. topics.SelectMany(t => t.Notes), .. groups.SelectMany(g => new[] { g.Note, g.Ahead }).OfType<MirrorNote>()];
         ThrowIfAny(
             Refused, notes.Where(n => n.IsError).Select(n => $"{n.Subject}: {n.Text}"), "fix that, or narrow --topics or --groups");
         ThrowIfAny(

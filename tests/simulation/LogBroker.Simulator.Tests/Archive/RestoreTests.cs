@@ -36,7 +36,7 @@ public sealed class RestoreTests
         using ArchiveScript lost = Filled(nodes: 1, aclSource: "east");
         using var s = new ArchiveScript(nodes: 3, lost.Store.Objects, seed: 2);
         AssertRestores(s);
-        Broker restored = s.Leader(ClusterLog).Node.Broker!;
+        var restored = s.Leader(ClusterLog).Node.Broker!;
         Assert.Equal(["east"], Assert.Single(restored.Access.State.MirrorSources).Value);
         Assert.Contains(ClusterFeature.MirroredAcls, restored.Features.InUse);
     }
