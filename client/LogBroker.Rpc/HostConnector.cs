@@ -11,6 +11,13 @@ internal static class HostConnector
 {
     private static readonly TimeSpan AttemptDelay = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>A <see cref="SocketsHttpHandler.ConnectCallback"/>. Without one, the handler looks names up on the thread pool.</summary>
+    public static async ValueTask<Stream> OpenStreamAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
+    {
+        Socket socket = await ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, cancellation).ConfigureAwait(false);
+        return new NetworkStream(socket, ownsSocket: true);
+    }
+
     /// <exception cref="SocketException">The name is unknown, or every address has failed.</exception>
     public static async Task<Socket> ConnectAsync(string host, int port, CancellationToken cancellation)
     {

@@ -10,13 +10,17 @@ namespace LogBroker.Rpc;
 /// <remarks>
 /// A client needs several connections to a server, and drops them all when one cannot be made. So such a late result serves further
 /// attempts too, while one more look-up runs. Any other result is dropped once it has been taken.
+/// <para>
+/// Each look-up has a thread of its own. On Unix, .NET's asynchronous look-ups block a thread of the pool, which carries heartbeats and
+/// may have no second one.
+/// </para>
 /// </remarks>
-internal sealed class HostResolver(Func<string, Task<IPAddress[]>> lookUp)
+internal sealed class HostResolver(Func<string, IPAddress[]> lookUp)
 {
     /// <summary>Keyed by port too, so that attempts at a stopped server cannot take every result from another on the same host.</summary>
     private readonly ConcurrentDictionary<(string Host, int Port), Lookup> _pending = new();
 
-    public static HostResolver Shared { get; } = new(Dns.GetHostAddressesAsync);
+    public static HostResolver Shared { get; } = new(Dns.GetHostAddresses);
 
     /// <exception cref="System.Net.Sockets.SocketException">The name cannot be resolved.</exception>
     public async Task<IPEndPoint[]> ResolveAsync(string host, int port, CancellationToken cancellation)
@@ -67,8 +71,11 @@ internal sealed class HostResolver(Func<string, Task<IPAddress[]>> lookUp)
 
     private Task<IPAddress[]> StartAsync(string host)
     {
-        // Task.Run turns a rejected name into a failed task, which is removed like any other result.
-        Task<IPAddress[]> lookup = Task.Run(() => lookUp(host));
+        Task<IPAddress[]> lookup = Task.Factory.StartNew(
+            () => lookUp(host),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously,
+            TaskScheduler.Default);
 
         // There may be no next attempt, and the failure would then be reported as unobserved.
         _ = lookup.ContinueWith(static ended => ended.Exception, TaskScheduler.Default);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using LogBroker.Rpc;
 
 namespace LogBroker.Server.Configuration;
 
@@ -48,27 +49,23 @@ internal readonly record struct HostPort(string Host, int Port)
     /// <summary>The host of a valid HOST:PORT.</summary>
     public static string HostOf(string text) => TryParse(text, out HostPort at) ? at.Host : "";
 
-    /// <summary>True for a valid HOST:PORT that names this machine's loopback and nothing else.</summary>
-    public static bool IsLoopback(string text) =>
-        TryParse(text, out HostPort at) && at.Resolve() is { Count: > 0 } resolved && resolved.All(e => IPAddress.IsLoopback(e.Address));
+    /// <summary>True for a valid HOST:PORT that names this machine's loopback and nothing else. Blocks, as Resolve does.</summary>
+    public static bool IsLoopback(string text) => TryParse(text, out HostPort at) && AreLoopback(at.Resolve());
 
-    /// <summary>The addresses to listen on; names go through the system resolver. Empty when the name is unknown.</summary>
+    /// <summary>True if there are addresses, and all are of this machine's loopback.</summary>
+    public static bool AreLoopback(IReadOnlyList<IPEndPoint> resolved) =>
+        resolved.Count > 0 && resolved.All(e => IPAddress.IsLoopback(e.Address));
+
+    /// <summary>
+    /// The addresses to listen on; names go through the system resolver. Empty when the name is unknown. It blocks, so a running broker
+    /// calls <see cref="ResolveAsync"/>.
+    /// </summary>
     public IReadOnlyList<IPEndPoint> Resolve()
     {
         int port = Port;
-        if (Host is "*" or "+")
+        if (AddressWithoutLookup() is { } known)
         {
-            return [new IPEndPoint(IPAddress.IPv6Any, port)];
-        }
-
-        if (IPAddress.TryParse(Host, out var literal))
-        {
-            return [new IPEndPoint(literal, port)];
-        }
-
-        if (Host.Equals("localhost", StringComparison.OrdinalIgnoreCase))
-        {
-            return [new IPEndPoint(IPAddress.Loopback, port)];
+            return [new IPEndPoint(known, port)];
         }
 
         try
@@ -81,6 +78,39 @@ internal readonly record struct HostPort(string Host, int Port)
         }
     }
 
+    /// <summary>As <see cref="Resolve"/>, but it blocks no thread of the pool.</summary>
+    public async Task<IReadOnlyList<IPEndPoint>> ResolveAsync(CancellationToken cancellation)
+    {
+        if (AddressWithoutLookup() is { } known)
+        {
+            return [new IPEndPoint(known, Port)];
+        }
+
+        try
+        {
+            return await HostResolver.Shared.ResolveAsync(Host, Port, cancellation);
+        }
+        catch (SocketException)
+        {
+            return [];
+        }
+    }
+
     public override string ToString() =>
         (Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]" : Host) + ":" + Port.ToString(CultureInfo.InvariantCulture);
+
+    private IPAddress? AddressWithoutLookup()
+    {
+        if (Host is "*" or "+")
+        {
+            return IPAddress.IPv6Any;
+        }
+
+        if (Host.Equals("localhost", StringComparison.OrdinalIgnoreCase))
+        {
+            return IPAddress.Loopback;
+        }
+
+        return IPAddress.TryParse(Host, out IPAddress? literal) ? literal : null;
+    }
 }

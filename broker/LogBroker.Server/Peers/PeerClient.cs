@@ -63,7 +63,7 @@ internal sealed class PeerClient(PeerNode node, PeerConnections connections, Pee
     /// <summary>Dials once and runs the link until it ends. Returns false if no link was established.</summary>
     private async Task<bool> ConnectAndRunAsync(string address, CancellationToken stop)
     {
-        if (address.Length == 0 || !MayDial(address))
+        if (address.Length == 0 || !await MayDialAsync(address, stop))
         {
             return false;
         }
@@ -101,9 +101,9 @@ internal sealed class PeerClient(PeerNode node, PeerConnections connections, Pee
         return true;
     }
 
-    private bool MayDial(string address)
+    private async Task<bool> MayDialAsync(string address, CancellationToken stop)
     {
-        string? refusal = dialer.RefusalOf(address);
+        string? refusal = await dialer.RefusalOfAsync(address, stop);
         if (refusal is not null && node.RefusalLogLimiter.TryAcquire(out long suppressed))
         {
             PeerLog.DialRefused(log, node.Node.Value, address, refusal, suppressed);

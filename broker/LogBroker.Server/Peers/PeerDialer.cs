@@ -12,14 +12,14 @@ namespace LogBroker.Server.Peers;
 internal sealed class PeerDialer(PeerTransportSettings settings, PeerHandshake handshake, Method<PeerFrame, PeerFrame> method)
 {
     /// <summary>Returns why an address must not be dialed, or null. Addresses learned from the cluster bypass config validation.</summary>
-    public string? RefusalOf(string address)
+    public async Task<string?> RefusalOfAsync(string address, CancellationToken stop)
     {
-        if (!HostPort.TryParse(address, out _))
+        if (!HostPort.TryParse(address, out HostPort at))
         {
             return "that is not HOST:PORT";
         }
 
-        if (settings.IsLoopbackOnly && !HostPort.IsLoopback(address))
+        if (settings.IsLoopbackOnly && !HostPort.AreLoopback(await at.ResolveAsync(stop)))
         {
             return "it is on another machine, and peers are not authenticated: give every node --peer-secret-file or --tls-dir";
         }

@@ -21,7 +21,7 @@ internal sealed class PeerDiscovery(PeerDialer dialer, PeerTransportSettings set
 
     public async Task RunAsync(string address, CancellationToken stop)
     {
-        string? problem = dialer.RefusalOf(address) ?? await DiscoverAsync(address, stop);
+        string? problem = await DiscoverAsync(address, stop);
         if (problem is not null
             && !stop.IsCancellationRequested
             && _logLimiters.GetOrAdd(address, _ => new LogRateLimiter(settings.LogPeriod, settings.Time)).TryAcquire(out long suppressed))
@@ -36,6 +36,11 @@ internal sealed class PeerDiscovery(PeerDialer dialer, PeerTransportSettings set
     {
         try
         {
+            if (await dialer.RefusalOfAsync(address, stop) is { } refusal)
+            {
+                return refusal;
+            }
+
             await using var channel = dialer.ChannelTo(NodeId.None, address);
             using var call = dialer.Call(channel, stop);
             await dialer.HandshakeAsync(NodeId.None, call, stop);

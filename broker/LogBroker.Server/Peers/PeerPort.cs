@@ -74,7 +74,7 @@ internal sealed class PeerPort(PeerTransportSettings settings, Func<IReadOnlyLis
     {
         await StopAsync();
         _server = null;
-        var endPoints = HostPort.TryParse(address, out var at) ? at.Resolve() : [];
+        var endPoints = HostPort.TryParse(address, out var at) ? await at.ResolveAsync(stop) : [];
         string? problem = endPoints.Count == 0 ? "this machine cannot resolve the host"
             : settings.IsLoopbackOnly && !endPoints.All(e => IPAddress.IsLoopback(e.Address))
                 ? "it is reachable from other machines, and peers are not authenticated"

@@ -114,12 +114,12 @@ public sealed class ChangingPeersTests
     }
 
     [Fact]
-    public void Without_a_secret_no_other_machine_is_dialed()
+    public async Task Without_a_secret_no_other_machine_is_dialed()
     {
         PeerTransportSettings settings = TestNode.Settings(_nodes, 1) with { Secret = null, IsLoopbackOnly = true };
         var handshake = new PeerHandshake(settings, TestNode.Identity(1), () => null, () => [], new RecordingReceiver());
         var dialer = new PeerDialer(settings, handshake, PeerMethods.Link(new PeerFrameMarshaller()));
-        Assert.Contains("--peer-secret-file", dialer.RefusalOf("192.0.2.1:7071"), StringComparison.Ordinal);
-        Assert.Null(dialer.RefusalOf("localhost:7071"));
+        Assert.Contains("--peer-secret-file", await dialer.RefusalOfAsync("192.0.2.1:7071", default), StringComparison.Ordinal);
+        Assert.Null(await dialer.RefusalOfAsync("localhost:7071", default));
     }
 }

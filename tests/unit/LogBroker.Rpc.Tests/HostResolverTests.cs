@@ -19,8 +19,16 @@ public sealed class HostResolverTests
     {
         var lookup = new TaskCompletionSource<IPAddress[]>();
         _lookups.Writer.TryWrite(lookup);
-        return lookup.Task;
+        return lookup.Task.GetAwaiter().GetResult();
     });
+
+    /// <summary>Regression: with one CPU, a slow look-up held the pool's only thread, and late heartbeats caused elections.</summary>
+    [Fact]
+    public async Task ALookupBlocksNoThreadOfThePool()
+    {
+        var resolver = new HostResolver(_ => [Thread.CurrentThread.IsThreadPoolThread ? Second : First]);
+        Assert.Equal([new IPEndPoint(First, 1)], await resolver.ResolveAsync(Host, 1, CancellationToken.None));
+    }
 
     [Fact]
     public async Task ALookupOutlastsSeveralAttempts()
