@@ -71,6 +71,11 @@ internal static class SecurityKeys
         "The value that a token's aud claim must contain.")
     { Max = 1024 };
 
+    public static readonly ConfigKey TokenClientIds = new("Auth:TokenClientIds", ConfigType.Text, "",
+        "A token without an aud claim, as Amazon Cognito issues to services, is accepted if its client_id claim is one of these, "
+        + "separated by commas. Empty: every token needs Auth:TokenAudience.")
+    { AllowsEmpty = true, Max = 16_384 };
+
     public static readonly ConfigKey TokenUserClaim = new("Auth:TokenUserClaim", ConfigType.Text, "sub",
         "The claim of a token that has the user's name. Choose one that users cannot set themselves.")
     { Max = 255 };
@@ -89,6 +94,6 @@ internal static class SecurityKeys
     [
         TlsDirectory, TlsCertificate, TlsKey, TlsAuthority, TlsPeerDirectory, TlsRevocations, TlsClients,
         Methods, SuperUsers, PrincipalRules,
-        TokenIssuer, TokenKeys, TokenAuthority, TokenAudience, TokenUserClaim, TokenClockSkew, AuditLog,
+        TokenIssuer, TokenKeys, TokenAuthority, TokenAudience, TokenClientIds, TokenUserClaim, TokenClockSkew, AuditLog,
     ];
 }

@@ -67,6 +67,8 @@ internal static partial class IdentityConfig
         {
             Keys = config.Text(SecurityKeys.TokenKeys),
             AuthorityFile = config.Text(SecurityKeys.TokenAuthority),
+            ClientIds = config.Text(SecurityKeys.TokenClientIds)
+                .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
         };
         ConfigKey source = options.Keys.Length > 0 ? SecurityKeys.TokenKeys : SecurityKeys.TokenIssuer;
         if (options.HasKeyFile)
@@ -88,7 +90,7 @@ internal static partial class IdentityConfig
 
     /// <summary>Errors for settings that lack the setting they depend on.</summary>
     public static IEnumerable<ConfigError> CheckIneffectiveKeys(EffectiveConfig config) =>
-        ((ConfigKey[])[SecurityKeys.TokenKeys, SecurityKeys.TokenAuthority])
+        ((ConfigKey[])[SecurityKeys.TokenKeys, SecurityKeys.TokenAuthority, SecurityKeys.TokenClientIds])
             .Where(key => config.Text(key).Length > 0 && config.Text(SecurityKeys.TokenIssuer).Length == 0)
             .Select(key => config.Error(key, "has no effect without Auth:TokenIssuer", "set that to the iss claim of the tokens"));
 

@@ -41,9 +41,11 @@ public sealed class TestProvider : IAsyncDisposable
     public void Rotate() => _key = NewKey();
 
     /// <summary>Issues a token. <paramref name="claim"/> replaces or removes one claim.</summary>
-    public string Token(string user, (string Name, object? Value)? claim = null, string algorithm = "ES256", ECDsa? signer = null)
+    public string Token(
+        string user, (string Name, object? Value)? claim = null, string algorithm = "ES256", ECDsa? signer = null, string? clientId = null)
     {
         var claims = new Dictionary<string, object?> { ["iss"] = Issuer, ["aud"] = "logbroker", ["sub"] = user, ["exp"] = In(3600) };
+        claims["client_id"] = clientId;
         if (claim is var (name, value))
         {
             claims[name] = value;

@@ -1,7 +1,8 @@
 using System.Net.Security;
-using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
 using LogBroker.Protocol;
 using LogBroker.Rpc;
 using Microsoft.IdentityModel.Protocols;
@@ -37,7 +38,7 @@ internal sealed class ProviderKeySource(TokenOptions options)
         using var handler = new SocketsHttpHandler
         {
             SslOptions = options.AuthorityFile.Length > 0 ? CustomCaOptions() : new(),
-            ConnectCallback = ConnectAsync,
+            ConnectCallback = HostConnector.OpenStreamAsync,
             ConnectTimeout = ConnectTimeout,
         };
         using var http = new HttpClient(handler) { Timeout = RequestTimeout, MaxResponseContentBufferSize = 1024 * 1024 };
@@ -48,22 +49,32 @@ internal sealed class ProviderKeySource(TokenOptions options)
         return Parse(await documents.GetDocumentAsync(address, CancellationToken.None), address);
     }
 
-    private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
-    {
-        Socket socket = await HostConnector.ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, cancellation);
-        return new NetworkStream(socket, ownsSocket: true);
-    }
-
     private static SecurityKey[] Parse(string json, string origin)
     {
         try
         {
-            SecurityKey[] keys = [.. new JsonWebKeySet(json).GetSigningKeys().OfType<AsymmetricSecurityKey>()];
+            using var document = JsonDocument.Parse(json);
+            SecurityKey[] keys = [.. document.RootElement.GetProperty("keys").EnumerateArray().SelectMany(SigningKeysOf)];
             return keys.Length > 0 ? keys : throw new InvalidDataException($"{origin} has no RSA or ECDSA signing key");
         }
-        catch (ArgumentException)
+        catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException or ArgumentException)
         {
             throw new InvalidDataException($"{origin} is not a JSON Web Key Set");
+        }
+    }
+
+    /// <summary>Empty for a key that cannot be read, which RFC 7517 §5 says to ignore. The library would reject the whole set.</summary>
+    private static SecurityKey[] SigningKeysOf(JsonElement key)
+    {
+        try
+        {
+            var single = new JsonWebKeySet();
+            single.Keys.Add(new JsonWebKey(key.GetRawText()));
+            return [.. single.GetSigningKeys().OfType<AsymmetricSecurityKey>()];
+        }
+        catch (Exception e) when (e is ArgumentException or InvalidOperationException or FormatException or CryptographicException)
+        {
+            return [];
         }
     }
 

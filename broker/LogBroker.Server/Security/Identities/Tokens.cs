@@ -14,6 +14,9 @@ internal sealed record TokenOptions(string Issuer, string Audience, string UserC
     /// <summary>The CAs of the provider's HTTPS certificate; "" for those of the system.</summary>
     public string AuthorityFile { get; init; } = "";
 
+    /// <summary>The OAuth clients whose tokens are accepted without an audience, which Amazon Cognito does not give them.</summary>
+    public IReadOnlyList<string> ClientIds { get; init; } = [];
+
     /// <summary>True when <see cref="Keys"/> names a file.</summary>
     public bool HasKeyFile => Keys.Length > 0 && !Keys.Contains("://", StringComparison.Ordinal);
 }
@@ -55,6 +58,7 @@ internal sealed class Tokens(TokenOptions options, TimeProvider time, ILogger lo
         {
             ValidIssuer = options.Issuer,
             ValidAudience = options.Audience,
+            ValidateAudience = HasAudience(token) || !options.ClientIds.Contains(ClientIdOf(token)),
             ValidAlgorithms = Algorithms,
             IssuerSigningKeys = _keys.Current,
             ClockSkew = options.ClockSkew,
@@ -70,6 +74,11 @@ internal sealed class Tokens(TokenOptions options, TimeProvider time, ILogger lo
     }
 
     public void Dispose() => _keys.Dispose();
+
+    private static bool HasAudience(JsonWebToken token) => token.TryGetPayloadValue(JwtRegisteredClaimNames.Aud, out object? _);
+
+    private static string ClientIdOf(JsonWebToken token) =>
+        token.TryGetPayloadValue("client_id", out object? claim) && claim is string id ? id : "";
 
     private JsonWebToken? Read(string text)
     {
@@ -88,6 +97,8 @@ internal sealed class Tokens(TokenOptions options, TimeProvider time, ILogger lo
         SecurityTokenExpiredException => $"expired at {token.ValidTo:u}",
         SecurityTokenNotYetValidException => $"is not valid before {token.ValidFrom:u}",
         SecurityTokenNoExpirationException => "has no expiry",
+        SecurityTokenInvalidAudienceException when !HasAudience(token) =>
+            $"has no audience, and its client_id {ShownValue.Of(ClientIdOf(token))} is not in Auth:TokenClientIds",
         SecurityTokenInvalidAudienceException => $"is not for the audience {ShownValue.Of(options.Audience)}",
         SecurityTokenInvalidIssuerException => $"has the issuer {ShownValue.Of(token.Issuer)}, not {ShownValue.Of(options.Issuer)}",
         SecurityTokenInvalidSignatureException => "has no valid signature of the identity provider",

@@ -33,6 +33,26 @@ public sealed class ProviderKeyTests
         Assert.Null(await UserWith(OptionsOf(provider) with { AuthorityFile = directory.File("other") }));
     }
 
+    [Theory]
+    [InlineData("""{"kty":"RSA","kid":"a","n":5,"e":"AQAB"}""")]
+    [InlineData("""{"kty":"RSA","kid":"a","n":"!","e":"AQAB"}""")]
+    [InlineData("""{"kty":"RSA","kid":"a","x5c":["!"]}""")]
+    [InlineData("""{"kty":"RSA","kid":"a","x5c":{},"key_ops":1}""")]
+    [InlineData("""{"kty":"EC","kid":"a","crv":"P-256","x":"AA","y":"AA"}""")]
+    [InlineData("""{"kty":"EC","kid":"a","crv":"unknown","x":"AA","y":"AA"}""")]
+    [InlineData("""{"kty":"OKP","kid":7,"crv":"Ed25519","x":"AA"}""")]
+    [InlineData("null")]
+    [InlineData("[]")]
+    public async Task An_unreadable_key_does_not_spoil_its_key_set(string key)
+    {
+        await using var provider = new TestProvider();
+        await provider.StartAsync();
+        provider.BadResponse = provider.KeySet().Replace("[", $"[{key},", StringComparison.Ordinal);
+        using var tokens = new Tokens(OptionsOf(provider) with { Keys = provider.Issuer }, TimeProvider.System, NullLogger.Instance);
+
+        Assert.Equal("shop", (await tokens.CheckAsync(provider.Token("shop"), default)).Identity?.User);
+    }
+
     private static TokenOptions OptionsOf(TestProvider provider) => new(provider.Issuer, "logbroker", "sub", TimeSpan.Zero);
 
     private static async Task KeepsKeysAsync(string response, bool usesDiscovery)
