@@ -27,12 +27,14 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
     public bool IsUnrestricted { get; } = !connection.Authenticator.Options.Authenticates
         || connection.Authenticator.Options.SuperUsers.Contains(identity.User);
 
+    public bool HasTokenExpired => identity.ExpiresAt is { } end && _auth.Time.GetUtcNow() >= end;
+
     /// <summary>Why the identity is no longer valid, or null.</summary>
     public string? InvalidReason
     {
         get
         {
-            if (identity.ExpiresAt is { } end && _auth.Time.GetUtcNow() >= end)
+            if (HasTokenExpired)
             {
                 return "the token has expired";
             }

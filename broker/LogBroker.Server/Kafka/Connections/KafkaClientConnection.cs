@@ -26,6 +26,9 @@ internal sealed class KafkaClientConnection : IDisposable
     private readonly long _connectedAt;
     private Task _lastRequest = Task.CompletedTask;
     private int _requestsInFlight;
+
+    /// <summary>The requests in flight that are not part of a SASL exchange. They must not outlast the token that admitted them.</summary>
+    private int _callerRequestsInFlight;
     private long _activeAt;
     private string _software = KafkaMetrics.NoSoftware;
     private volatile bool _isBroken;
@@ -96,7 +99,7 @@ internal sealed class KafkaClientConnection : IDisposable
             _logRefusal($"the client did not authenticate within {_options.ReadTimeout.TotalSeconds} s");
             _frames.Abort();
         }
-        else if (_client.Auth.Revalidate() is not null)
+        else if (_client.Auth.Revalidate(isServing: Volatile.Read(ref _callerRequestsInFlight) > 0) is not null)
         {
             _frames.Abort();
         }
@@ -195,6 +198,8 @@ internal sealed class KafkaClientConnection : IDisposable
     {
         long beganAt = _options.Time.GetTimestamp();
         int received = frame.Length;
+        int callerRequests = _client.Auth.IsPartOfSasl((KafkaApi)call.Header.Key) ? 0 : 1;
+        Interlocked.Add(ref _callerRequestsInFlight, callerRequests);
         try
         {
             IKafkaMessage? response;
@@ -229,6 +234,7 @@ internal sealed class KafkaClientConnection : IDisposable
         {
             Volatile.Write(ref _activeAt, _options.Time.GetTimestamp());
             Interlocked.Decrement(ref _requestsInFlight);
+            Interlocked.Add(ref _callerRequestsInFlight, -callerRequests);
             _metrics.Served(call.Header.Key, _options.Time.GetElapsedTime(beganAt, _activeAt), received);
             if (call.Header.Key == (short)KafkaApi.ApiVersions)
             {

@@ -93,7 +93,7 @@ internal sealed class KafkaFrames : IDisposable
             _headEnd += received;
         }
 
-        int bytesMax = _auth.NeedsAuthentication ? _auth.PreAuthBytesMax : _options.RequestBytesMax;
+        int bytesMax = _auth.NeedsAuthentication || _auth.HasTokenExpired ? _auth.PreAuthBytesMax : _options.RequestBytesMax;
         int size = KafkaSizePrefix.SizeOf(_head.AsSpan(_headStart, sizeof(int)), bytesMax);
         _headStart += sizeof(int);
         await _budget.ReserveAsync(size);

@@ -7,7 +7,8 @@ namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Authenticates a Kafka connection: by SASL, or by its certificate if the client does not start with SASL. A client with a token
-/// re-authenticates before it expires (KIP-368). Used by one request at a time; the properties are thread-safe.
+/// re-authenticates before its next request, also if the token has expired meanwhile (KIP-368). Used by one request at a time; the
+/// properties are thread-safe.
 /// </summary>
 internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? peer)
 {
@@ -23,6 +24,9 @@ internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? 
 
     /// <summary>True while the client has yet to authenticate.</summary>
     public bool NeedsAuthentication => _caller is null && !connection.Listener.Security.AllowsAnonymous && peer?.Certificate is null;
+
+    /// <summary>True while the client may only re-authenticate.</summary>
+    public bool HasTokenExpired => _caller is { HasTokenExpired: true };
 
     /// <summary>True when the next frame is a SASL token without a header, as after version 0 of the handshake.</summary>
     public bool ExpectsBareToken => _tokensHaveNoHeader && _exchange is not null;
@@ -40,7 +44,7 @@ internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? 
             throw new KafkaFormatException($"the client sent {api} before completing SASL");
         }
 
-        if (KafkaPermissions.Of(api).AllowsAnonymous)
+        if (IsPartOfSasl(api) || (KafkaPermissions.Of(api).AllowsAnonymous && !HasTokenExpired))
         {
             return;
         }
@@ -52,14 +56,22 @@ internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? 
             _caller = admitted.IsOk ? admitted.Value : throw new KafkaFormatException(admitted.Error.Message);
         }
 
-        if ((Revalidate() ?? await connection.ApplyClientQuotasAsync(_caller, header.ClientId ?? "")) is { } why)
+        if ((_caller.Revalidate() ?? await connection.ApplyClientQuotasAsync(_caller, header.ClientId ?? "")) is { } why)
         {
             throw new KafkaFormatException(why);
         }
     }
 
-    /// <summary>Why the caller's identity is no longer valid, or null. Any thread.</summary>
-    public string? Revalidate() => _caller?.Revalidate();
+    /// <summary>True for a request that begins or continues a SASL exchange.</summary>
+    public bool IsPartOfSasl(KafkaApi api) => api == KafkaApi.SaslHandshake || (api == KafkaApi.SaslAuthenticate && _exchange is not null);
+
+    /// <summary>
+    /// Returns why the connection must be closed without waiting for its next request, or null. An expired token is no reason while the
+    /// caller waits for nothing: the client may hold jobs, and presents a new token with its next request. Any thread.
+    /// </summary>
+    public string? Revalidate(bool isServing) => _caller is { } caller && (isServing || caller.Identity.ExpiresAt is null)
+        ? caller.Revalidate()
+        : null;
 
     public SaslHandshakeResponse BeginHandshake(string mechanism, bool tokensHaveNoHeader)
     {

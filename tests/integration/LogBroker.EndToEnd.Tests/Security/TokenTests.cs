@@ -2,6 +2,8 @@ using System.Net;
 using LogBroker.Client;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
+using LogBroker.Server.Security;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.EndToEnd.Tests;
 
@@ -15,6 +17,7 @@ public sealed class TokenTests(SecuredServer secured)
     [Theory]
     [InlineData("no valid signature")]
     [InlineData("is not for the audience")]
+    [InlineData("has no audience")]
     [InlineData("has the issuer")]
     [InlineData("algorithm \"none\"")]
     [InlineData("algorithm \"HS256\"")]
@@ -29,6 +32,7 @@ public sealed class TokenTests(SecuredServer secured)
         {
             "no valid signature" => Provider.Token("admin", signer: TestProvider.NewKey()),
             "is not for the audience" => Provider.Token("admin", ("aud", "another")),
+            "has no audience" => Provider.Token("admin", ("aud", null), clientId: "logbroker"),
             "has the issuer" => Provider.Token("admin", ("iss", "another")),
             "algorithm \"none\"" => Provider.Token("admin", algorithm: "none"),
             "algorithm \"HS256\"" => Provider.Token("admin", algorithm: "HS256"),
@@ -46,6 +50,20 @@ public sealed class TokenTests(SecuredServer secured)
         Assert.Equal(58, last.ErrorCode);
         Assert.Contains(fault, last.ErrorMessage, StringComparison.Ordinal);
         await secured.LoggedAsync("http port", fault);
+    }
+
+    [Theory]
+    [InlineData(null, "shop", "")]
+    [InlineData("logbroker", "other", "")]
+    [InlineData(null, "other", "the token has no audience, and its client_id \"other\" is not in Auth:TokenClientIds")]
+    [InlineData(null, null, "the token has no audience, and its client_id \"\" is not in Auth:TokenClientIds")]
+    [InlineData("another", "shop", "the token is not for the audience \"logbroker\"")]
+    public async Task A_listed_client_id_stands_in_only_for_a_missing_audience(string? audience, string? clientId, string problem)
+    {
+        var options = new TokenOptions(Provider.Issuer, "logbroker", "sub", TimeSpan.Zero) { ClientIds = ["billing", "shop"] };
+        using var tokens = new Tokens(options, TimeProvider.System, NullLogger.Instance);
+
+        Assert.Equal(problem, (await tokens.CheckAsync(Provider.Token("user", ("aud", audience), clientId: clientId), default)).Problem);
     }
 
     [Fact]
@@ -72,21 +90,35 @@ public sealed class TokenTests(SecuredServer secured)
     }
 
     [Fact]
-    public async Task A_session_ends_with_its_token_unless_the_same_user_presents_another()
+    public async Task A_connection_whose_token_has_expired_gets_nothing_but_reauthentication()
     {
+        await secured.Admin.Topics.CreateAsync("awaited-with-a-token");
         await using KafkaConnection renewed = await secured.KafkaAsync();
-        await using KafkaConnection expiring = await secured.KafkaAsync();
-        Assert.InRange((await SignInAsync(renewed, Provider.Token("brief"))).SessionLifetimeMs, 3_500_000, 3_630_000);
+        await using KafkaConnection requesting = await secured.KafkaAsync();
+        await using KafkaConnection probing = await secured.KafkaAsync();
+        await using KafkaConnection waiting = await secured.KafkaAsync();
+        Assert.InRange((await SignInAsync(renewed, Provider.Token("admin"))).SessionLifetimeMs, 3_500_000, 3_630_000);
 
         // Five seconds are left of the clock skew.
-        string brief = Provider.Token("brief", ("exp", TestProvider.In(-25)));
-        Assert.InRange((await SignInAsync(expiring, brief)).SessionLifetimeMs, 1, 5_000);
-        Assert.InRange((await SignInAsync(renewed, brief)).SessionLifetimeMs, 1, 5_000);
-        await SignInAsync(renewed, Provider.Token("brief"));
+        string brief = Provider.Token("admin", ("exp", TestProvider.In(-25)));
+        foreach (KafkaConnection kafka in (KafkaConnection[])[renewed, requesting, probing, waiting])
+        {
+            Assert.InRange((await SignInAsync(kafka, brief)).SessionLifetimeMs, 1, 5_000);
+        }
 
-        Assert.Null(await expiring.ReceiveFrameAsync());
+        // The end of a waiting fetch shows that the token has expired, and that the node has checked its connections since.
+        FetchRequest.FetchTopic topic = new() { Topic = "awaited-with-a-token", Partitions = [new() { PartitionMaxBytes = 1_000 }] };
+        await waiting.SendAsync(new FetchRequest { MaxWaitMs = 60_000, MinBytes = 1, Topics = [topic] }, 12);
+        Assert.Null(await waiting.ReceiveFrameAsync());
+
+        await requesting.SendAsync(new MetadataRequest(), 12);
+        Assert.Null(await requesting.ReceiveFrameAsync());
+        await probing.SendAsync(new ApiVersionsRequest(), 0);
+        Assert.Null(await probing.ReceiveFrameAsync());
+
+        Assert.InRange((await SignInAsync(renewed, Provider.Token("admin"))).SessionLifetimeMs, 3_500_000, 3_630_000);
         Assert.Single((await renewed.RequestAsync<MetadataResponse>(new MetadataRequest(), 12)).Brokers);
-        Assert.Equal(58, (await SignInAsync(renewed, Provider.Token("admin"))).ErrorCode);
+        Assert.Equal(58, (await SignInAsync(renewed, Provider.Token("brief"))).ErrorCode);
     }
 
     [Fact]
