@@ -67,7 +67,7 @@ internal static class ServerNode
 
         using var metrics = new ServerMetrics(TimeProvider.System);
         using var collector = new MetricsCollector();
-        using var telemetry = new Telemetry(options.Otlp, (int)options.Config.Number(ConfigTable.NodeId), log);
+        using var telemetry = new Telemetry(options.Otlp, (int)options.Config.Number(ConfigTable.NodeId), collector, log);
         var grpcHealth = new HealthServiceImpl();
         var health = new NodeHealth(grpcHealth);
         health.Starting();

@@ -6,10 +6,23 @@ namespace LogBroker.Server.Configuration;
 /// <param name="Endpoint">The whole address, with the path of the signal for HTTP.</param>
 /// <param name="IsHttp">OTLP over HTTP, else gRPC.</param>
 /// <param name="Headers"><c>key=value,…</c>, or null.</param>
-/// <param name="TimeoutMs">The timeout of one export; null for the exporter's default.</param>
+/// <param name="TimeoutMs">The timeout of one export; null for OTLP's default.</param>
 /// <param name="IsCompressed">True for gzip.</param>
 internal sealed record OtlpTarget(Uri Endpoint, bool IsHttp, string? Headers, int? TimeoutMs, bool IsCompressed)
 {
+    private const int DefaultTimeoutMs = 10_000;
+
+    /// <summary>The CAs of the collector's certificate; null for those of the system.</summary>
+    public string? AuthorityFile { get; init; }
+
+    /// <summary>The certificate that the node presents to the collector, or null.</summary>
+    public string? CertificateFile { get; init; }
+
+    /// <summary>Its key; null if it is in the same file.</summary>
+    public string? KeyFile { get; init; }
+
+    public TimeSpan Timeout => TimeSpan.FromMilliseconds(TimeoutMs ?? DefaultTimeoutMs);
+
     /// <summary>The address without credentials and query, safe to log.</summary>
     public string SafeUrl => Endpoint.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped);
 }
@@ -18,7 +31,7 @@ internal sealed record OtlpTarget(Uri Endpoint, bool IsHttp, string? Headers, in
 /// Where traces and metrics are exported: the Telemetry keys, falling back to the standard OpenTelemetry variables. Invalid variables are
 /// logged and ignored, because they are often set machine-wide. Immutable.
 /// </summary>
-/// <remarks>Resource, sampler, batches and certificates are read by the OpenTelemetry library itself.</remarks>
+/// <remarks>Resource, sampler and batches are read by the OpenTelemetry library itself.</remarks>
 internal sealed class OtlpSettings
 {
     private const string Prefix = "OTEL_EXPORTER_OTLP_";
@@ -44,6 +57,11 @@ internal sealed class OtlpSettings
 
         Traces = TargetOf("TRACES", "v1/traces");
         Metrics = TargetOf("METRICS", "v1/metrics");
+        if (Metrics is not null)
+        {
+            WarnUnlessItIs(Prefix + "METRICS_TEMPORALITY_PREFERENCE", "cumulative");
+            WarnUnlessItIs(Prefix + "METRICS_DEFAULT_HISTOGRAM_AGGREGATION", "explicit_bucket_histogram");
+        }
     }
 
     /// <summary>Where traces go, or null.</summary>
@@ -97,7 +115,20 @@ internal sealed class OtlpSettings
             _warnings.Add($"{Prefix}COMPRESSION={compression} is neither gzip nor none: nothing is compressed");
         }
 
-        return new OtlpTarget(endpoint, isHttp, HeadersOf(signal), TimeoutOf(signal), compression == "gzip");
+        return new OtlpTarget(endpoint, isHttp, HeadersOf(signal), TimeoutOf(signal), compression == "gzip")
+        {
+            AuthorityFile = SignalOrGeneralEnv(signal, "CERTIFICATE"),
+            CertificateFile = SignalOrGeneralEnv(signal, "CLIENT_CERTIFICATE"),
+            KeyFile = SignalOrGeneralEnv(signal, "CLIENT_KEY"),
+        };
+    }
+
+    private void WarnUnlessItIs(string variable, string supported)
+    {
+        if (Env(variable) is { } text && !text.Equals(supported, StringComparison.OrdinalIgnoreCase))
+        {
+            _warnings.Add($"{variable}={text} is not supported: {supported} is used, which a collector can convert");
+        }
     }
 
     /// <summary>Whether an exporter variable asks for OTLP. False for "none" and unsupported exporters; null when it is not set.</summary>

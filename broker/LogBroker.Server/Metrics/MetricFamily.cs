@@ -31,10 +31,20 @@ internal sealed class MetricFamily(Instrument instrument, MetricType type, bool 
 
     private const int CleanUpMin = 100;
 
+    private static readonly KeyValuePair<string, object?>[] OverflowTags = [new("overflow", "true")];
+
+    private readonly DateTimeOffset _createdAt = TimeProvider.System.GetUtcNow();
     private readonly ConcurrentDictionary<TagValues, MetricSeries> _series = [];
     private volatile int _cleansUpAt = CleanUpMin;
 
     public string Name { get; } = instrument.Name.Replace('.', '_');
+
+    public Instrument Instrument => instrument;
+
+    public MetricType Type => type;
+
+    /// <summary>The current series. A later scrape does not change those of an observable instrument, because it replaces them.</summary>
+    public MetricSeries[] Series => [.. _series.Values];
 
     /// <summary>Creates the unlabeled series at 0, so that the first event shows as an increase. For instruments without tags.</summary>
     public void StartAtZero() => Add(default, []);
@@ -111,11 +121,13 @@ internal sealed class MetricFamily(Instrument instrument, MetricType type, bool 
 
         if (_series.Count >= SeriesMax)
         {
-            return _series.GetOrAdd(TagValues.Overflow, new MetricSeries("overflow=\"true\"", Bounds()));
+            key = TagValues.Overflow;
+            tags = OverflowTags;
         }
 
-        var series = new MetricSeries(PrometheusText.Labels(tags), Bounds())
+        var series = new MetricSeries([.. tags], Bounds())
         {
+            StartedAt = isObservable ? _createdAt : TimeProvider.System.GetUtcNow(),
             Topic = Find(tags, "topic"),
             Group = Find(tags, "group"),
             Queue = Find(tags, "queue"),
@@ -159,13 +171,21 @@ internal sealed class MetricFamily(Instrument instrument, MetricType type, bool 
 }
 
 /// <summary>One series: a number, or the buckets of a histogram. Thread-safe.</summary>
-internal sealed class MetricSeries(string labels, double[] bounds)
+internal sealed class MetricSeries(KeyValuePair<string, object?>[] tags, double[] bounds)
 {
     private readonly long[] _buckets = new long[bounds.Length + 1];
     private double _value;
 
     /// <summary>Rendered labels without braces, or "".</summary>
-    public string Labels => labels;
+    public string Labels => field ??= PrometheusText.Labels(tags);
+
+    public ReadOnlySpan<KeyValuePair<string, object?>> Tags => tags;
+
+    /// <summary>The upper bounds of a histogram's buckets, without that of the last.</summary>
+    public ReadOnlySpan<double> Bounds => bounds;
+
+    /// <summary>When it began to count.</summary>
+    public DateTimeOffset StartedAt { get; init; }
 
     /// <summary>The topic that it is about, or null.</summary>
     public string? Topic { get; init; }
@@ -211,14 +231,18 @@ internal sealed class MetricSeries(string labels, double[] bounds)
         Add(value);
     }
 
+    /// <summary>The measurements in one bucket alone.</summary>
+    public long CountIn(int bucket) => Volatile.Read(ref _buckets[bucket]);
+
     /// <summary>Writes cumulative buckets, sum and count.</summary>
     public void WriteHistogram(StringBuilder text, string name)
     {
+        string labels = Labels;
         string prefix = labels.Length == 0 ? "" : labels + ",";
         long count = 0;
         for (int i = 0; i < _buckets.Length; i++)
         {
-            count += Volatile.Read(ref _buckets[i]);
+            count += CountIn(i);
             string bound = i < bounds.Length ? bounds[i].ToString(CultureInfo.InvariantCulture) : "+Inf";
             PrometheusText.Line(text, name + "_bucket", $"{prefix}le=\"{bound}\"", count);
         }

@@ -6,9 +6,9 @@ using LogBroker.Storage;
 namespace LogBroker.Server.Metrics;
 
 /// <summary>
-/// Aggregates the instruments of all "LogBroker.…" meters and of the runtime's meter for Prometheus scrapes. Instruments already carry
-/// their Prometheus names. OpenTelemetry's exporter has no stable release, and prometheus-net would prefix every metric with the meter's
-/// name and keep showing deleted partitions. Thread-safe.
+/// Aggregates the instruments of all "LogBroker.…" meters and of the runtime's meter, for Prometheus scrapes and for OTLP. Instruments
+/// already carry their Prometheus names. OpenTelemetry's library and prometheus-net would both keep the series of deleted partitions.
+/// Thread-safe.
 /// </summary>
 internal sealed class MetricsCollector : IDisposable
 {
@@ -70,21 +70,9 @@ internal sealed class MetricsCollector : IDisposable
     {
         lock (_scraping)
         {
-            foreach (var family in _families.Keys)
+            foreach (Exception failure in Scrape())
             {
-                family.BeginScrape();
-            }
-
-            try
-            {
-                _listener.RecordObservableInstruments();
-            }
-            catch (AggregateException failures)
-            {
-                foreach (Exception failure in failures.InnerExceptions)
-                {
-                    text.Append("# not read: ").Append(failure.Message.ReplaceLineEndings(" ")).Append('\n');
-                }
+                text.Append("# not read: ").Append(failure.Message.ReplaceLineEndings(" ")).Append('\n');
             }
 
             foreach (var family in _families.Keys.OrderBy(f => f.Name, StringComparer.Ordinal))
@@ -97,10 +85,26 @@ internal sealed class MetricsCollector : IDisposable
         }
     }
 
+    /// <summary>Returns the series that <see cref="WriteTo"/> writes with partitions.</summary>
+    public List<(MetricFamily Family, MetricSeries[] Series)> Collect()
+    {
+        lock (_scraping)
+        {
+            Scrape();
+            return [.. _families.Keys.Select(family => (family, family.Series))];
+        }
+    }
+
     public void Dispose() => _listener.Dispose();
 
     private static MetricType TypeOf(Instrument instrument)
     {
+        // .NET declares these two as counters, although they rise and fall.
+        if (instrument.Name is "dotnet.thread_pool.thread.count" or "dotnet.thread_pool.queue.length")
+        {
+            return MetricType.Gauge;
+        }
+
         var kind = instrument.GetType().GetGenericTypeDefinition();
         if (kind == typeof(Histogram<>))
         {
@@ -108,5 +112,24 @@ internal sealed class MetricsCollector : IDisposable
         }
 
         return kind == typeof(Counter<>) || kind == typeof(ObservableCounter<>) ? MetricType.Counter : MetricType.Gauge;
+    }
+
+    /// <summary>Brings the families up to date. Returns the failures of observable instruments.</summary>
+    private Exception[] Scrape()
+    {
+        foreach (var family in _families.Keys)
+        {
+            family.BeginScrape();
+        }
+
+        try
+        {
+            _listener.RecordObservableInstruments();
+            return [];
+        }
+        catch (AggregateException failures)
+        {
+            return [.. failures.InnerExceptions];
+        }
     }
 }

@@ -4,7 +4,6 @@ using LogBroker.Server.Process;
 using Microsoft.Extensions.Logging;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
-using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 
@@ -16,9 +15,9 @@ internal sealed class Telemetry : IDisposable
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromMilliseconds(1000);
 
     private readonly TracerProvider? _traces;
-    private readonly MeterProvider? _metrics;
+    private readonly OtlpMetricsExporter? _metrics;
 
-    public Telemetry(OtlpSettings otlp, int node, ILogger logger)
+    public Telemetry(OtlpSettings otlp, int node, MetricsCollector collector, ILogger logger)
     {
         foreach (string warning in otlp.Warnings)
         {
@@ -30,46 +29,52 @@ internal sealed class Telemetry : IDisposable
             .AddService("logbrokerd", serviceVersion: ServerVersion.Text, serviceInstanceId: node.ToString(CultureInfo.InvariantCulture))
             .AddTelemetrySdk()
             .AddEnvironmentVariableDetector();
-        if (otlp.Traces is { } traces)
-        {
-            _traces = Sdk.CreateTracerProviderBuilder()
-                .SetResourceBuilder(resource)
-                .AddSource("LogBroker.*")
-                .AddOtlpExporter(exporter => Configure(exporter, traces))
-                .Build();
-            ServerLog.Exporting(logger, "traces", traces.SafeUrl, traces.IsHttp ? "HTTP" : "gRPC");
-        }
-
-        if (otlp.Metrics is { } metrics)
-        {
-            _metrics = Sdk.CreateMeterProviderBuilder()
-                .SetResourceBuilder(resource)
-                .AddMeter("LogBroker.*")
-                .AddOtlpExporter((exporter, reader) =>
-                {
-                    Configure(exporter, metrics);
-                    reader.PeriodicExportingMetricReaderOptions.ExportIntervalMilliseconds = otlp.MetricsIntervalMs;
-                })
-                .Build();
-            ServerLog.Exporting(logger, "metrics", metrics.SafeUrl, metrics.IsHttp ? "HTTP" : "gRPC");
-        }
+        _traces = Start("traces", otlp.Traces, logger, target => ExportTraces(target, resource));
+        _metrics = Start(
+            "metrics", otlp.Metrics, logger,
+            target => new OtlpMetricsExporter(target, otlp.MetricsIntervalMs, collector, resource.Build(), logger));
     }
 
     /// <summary>Sends what is left, for a second at most, and stops.</summary>
     public void Dispose()
     {
         _traces?.ForceFlush((int)FlushTimeout.TotalMilliseconds);
-        _metrics?.ForceFlush((int)FlushTimeout.TotalMilliseconds);
         _traces?.Dispose();
         _metrics?.Dispose();
     }
 
-    private static void Configure(OtlpExporterOptions exporter, OtlpTarget target)
+    private static T? Start<T>(string signal, OtlpTarget? target, ILogger logger, Func<OtlpTarget, T> start)
+        where T : class
     {
-        exporter.Protocol = target.IsHttp ? OtlpExportProtocol.HttpProtobuf : OtlpExportProtocol.Grpc;
-        exporter.Endpoint = target.Endpoint;
-        exporter.Headers = target.Headers;
-        exporter.Compression = target.IsCompressed ? OtlpExportCompression.GZip : OtlpExportCompression.None;
-        exporter.TimeoutMilliseconds = target.TimeoutMs ?? exporter.TimeoutMilliseconds;
+        if (target is null)
+        {
+            return null;
+        }
+
+        try
+        {
+            T exporter = start(target);
+            ServerLog.Exporting(logger, signal, target.SafeUrl, target.IsHttp ? "HTTP" : "gRPC");
+            return exporter;
+        }
+        catch (InvalidDataException e)
+        {
+            ServerLog.ConfigWarning(logger, $"a certificate of OTEL_EXPORTER_OTLP_… cannot be used ({e.Message}): no {signal} are sent");
+            return null;
+        }
     }
+
+    private static TracerProvider ExportTraces(OtlpTarget target, ResourceBuilder resource) => Sdk.CreateTracerProviderBuilder()
+        .SetResourceBuilder(resource)
+        .AddSource("LogBroker.*")
+        .AddOtlpExporter(exporter =>
+        {
+            exporter.Protocol = target.IsHttp ? OtlpExportProtocol.HttpProtobuf : OtlpExportProtocol.Grpc;
+            exporter.Endpoint = target.Endpoint;
+            exporter.Headers = target.Headers;
+            exporter.Compression = target.IsCompressed ? OtlpExportCompression.GZip : OtlpExportCompression.None;
+            exporter.TimeoutMilliseconds = (int)target.Timeout.TotalMilliseconds;
+            exporter.HttpClientFactory = () => OtlpConnection.CreateClient(target);
+        })
+        .Build();
 }

@@ -64,6 +64,10 @@ internal static partial class ServerLog
         "The control socket cannot be opened: {Reason}. `logbrokerd reload` and `logbrokerd pre-stop --release` do not reach this broker")]
     public static partial void NoControlSocket(ILogger logger, string reason);
 
+    [LoggerMessage(1021, LogLevel.Warning,
+        "Metrics cannot be exported to {Endpoint}: {Reason}. Further failures are not logged until an export has succeeded")]
+    public static partial void ExportFailed(ILogger logger, string endpoint, string reason);
+
     [LoggerMessage(1010, LogLevel.Warning, "Configuration: {What}")]
     public static partial void ConfigWarning(ILogger logger, string what);
 

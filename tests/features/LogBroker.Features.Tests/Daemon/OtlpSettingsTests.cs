@@ -47,6 +47,13 @@ public sealed class OtlpSettingsTests
         Assert.Equal(700, otlp.MetricsIntervalMs);
     }
 
+    [Theory]
+    [InlineData("TEMPORALITY_PREFERENCE=Cumulative", 0)]
+    [InlineData("TEMPORALITY_PREFERENCE=delta", 1)]
+    [InlineData("DEFAULT_HISTOGRAM_AGGREGATION=base2_exponential_bucket_histogram", 1)]
+    public void Another_form_of_metrics_logs_a_warning(string variable, int warnings) => Assert.Equal(
+        warnings, Read(["OTEL_EXPORTER_OTLP_ENDPOINT=http://c:4317", "OTEL_EXPORTER_OTLP_METRICS_" + variable]).Warnings.Count);
+
     [Fact]
     public void The_broker_configuration_overrides_the_OTEL_variables()
     {

@@ -1,11 +1,14 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using System.IO.Compression;
+using System.Net;
 using System.Text;
 using LogBroker.Rpc;
 using LogBroker.Rpc.Server;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace LogBroker.EndToEnd.Tests;
 
@@ -62,6 +65,56 @@ public sealed class TelemetryTests
         await using var server = await ServerProcess.StartAsync(
             arguments: ["--telemetry:otlpendpoint", $"http://{collector.BoundEndPoints[0]}", "--telemetry:otlpinterval", "200ms"]);
         await SeeAsync(server, sink, "logbrokerd");
+    }
+
+    [Theory]
+    [InlineData("grpc", "grpc-encoding")]
+    [InlineData("http/protobuf", "content-encoding")]
+    public async Task A_collector_gets_the_certificate_headers_and_compression_of_the_variables(string protocol, string encodingHeader)
+    {
+        using var directory = new TestDirectory();
+        var authority = new TestAuthority();
+        string files = authority.Write(directory.File("tls"), authority.Issue("node"));
+        var https = new HttpsConnectionAdapterOptions
+        {
+            ServerCertificate = authority.Issue("collector", ["localhost"]),
+            ClientCertificateMode = ClientCertificateMode.RequireCertificate,
+            ClientCertificateValidation = (certificate, _, _) => certificate.Subject == "CN=node",
+        };
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, port => port.UseHttps(https)));
+        await using var collector = builder.Build();
+        var sink = new Sink();
+        collector.Run(async context =>
+        {
+            HttpRequest request = context.Request;
+            await request.Body.ReadExactlyAsync(new byte[protocol == "grpc" ? 5 : 0].AsMemory());
+            await using var gzip = new GZipStream(request.Body, CompressionMode.Decompress);
+            using var body = new MemoryStream();
+            await gzip.CopyToAsync(body);
+            body.Write(Encoding.UTF8.GetBytes($"{request.Headers[encodingHeader]}, {request.Headers.Authorization}"));
+            sink.Add(request.Path.Value!.Contains("metrics", StringComparison.Ordinal) ? "metrics" : "traces", body.ToArray());
+            context.Response.StatusCode = protocol == "grpc" ? 200 : 429;
+            context.Response.Headers["grpc-status"] = "8";
+        });
+        await collector.StartAsync();
+        await using var server = await ServerProcess.StartAsync(
+            environment: new()
+            {
+                ["OTEL_EXPORTER_OTLP_ENDPOINT"] = $"https://localhost:{new Uri(collector.Urls.First()).Port}",
+                ["OTEL_EXPORTER_OTLP_PROTOCOL"] = protocol,
+                ["OTEL_EXPORTER_OTLP_COMPRESSION"] = "gzip",
+                ["OTEL_EXPORTER_OTLP_HEADERS"] = "authorization=Basic%20dummy=",
+                ["OTEL_EXPORTER_OTLP_CERTIFICATE"] = Path.Combine(files, "ca.crt"),
+                ["OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE"] = Path.Combine(files, "tls.crt"),
+                ["OTEL_EXPORTER_OTLP_CLIENT_KEY"] = Path.Combine(files, "tls.key"),
+                ["OTEL_METRIC_EXPORT_INTERVAL"] = "200",
+                ["OTEL_BSP_SCHEDULE_DELAY"] = "200",
+            });
+
+        string warning = await server.WaitForErrorAsync(line => line.Contains("cannot be exported", StringComparison.Ordinal), ArriveTime);
+        Assert.Contains(protocol == "grpc" ? "the gRPC status is 8" : "429 (Too Many Requests)", warning, StringComparison.Ordinal);
+        await SeeAsync(server, sink, "gzip, Basic dummy=");
     }
 
     private static async Task SeeAsync(ServerProcess server, Sink sink, params string[] resource)
