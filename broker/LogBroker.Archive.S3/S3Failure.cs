@@ -33,6 +33,10 @@ internal readonly record struct S3Failure(S3Settings Settings, string? Server, S
 
     private string Call => $"cannot {Operation.Verb} {Key}";
 
+    /// <summary>True if other credentials may help. Servers differ in their error codes, and the SDK wraps a role's refusal.</summary>
+    public static bool MayBeOfCredentials(Exception failure) => failure is AmazonClientException
+        or AmazonServiceException { StatusCode: HttpStatusCode.BadRequest or HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden };
+
     public ObjectStoreException Describe(Exception failure, bool hasStalled)
     {
         string why = failure switch

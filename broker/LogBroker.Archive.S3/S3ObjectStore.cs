@@ -15,14 +15,14 @@ public sealed class S3ObjectStore : IObjectStore
     private const string RegionOfOtherServers = "us-east-1";
 
     private readonly S3Settings _settings;
-    private readonly AWSCredentials? _credentials;
+    private readonly AWSCredentials _credentials;
     private readonly TimeProvider _time;
     private readonly string _root;
     private readonly Lock _gate = new();
     private Task<S3Connection>? _connection;
     private bool _isDisposed;
 
-    /// <summary>True for a server that does not sort its listings, as directory buckets do not. Each is then sorted in memory.</summary>
+    /// <summary>True for a server that does not sort its listings. Each is then sorted in memory.</summary>
     private volatile bool _listsOutOfOrder;
 
     /// <summary>Does no I/O: the region and the credentials are looked up at the first call.</summary>
@@ -34,7 +34,7 @@ public sealed class S3ObjectStore : IObjectStore
     internal S3ObjectStore(S3Settings settings, AWSCredentials? credentials, TimeProvider time)
     {
         _settings = settings;
-        _credentials = credentials;
+        _credentials = credentials ?? new RenewableCredentials(time);
         _time = time;
         _root = settings.Prefix.Length == 0 ? "" : settings.Prefix + "/";
     }
@@ -171,6 +171,7 @@ public sealed class S3ObjectStore : IObjectStore
         lock (_gate)
         {
             _isDisposed = true;
+            (_credentials as RenewableCredentials)?.Dispose();
             if (_connection is { IsCompletedSuccessfully: true } connection)
             {
                 connection.Result.Client.Dispose();
@@ -227,6 +228,11 @@ public sealed class S3ObjectStore : IObjectStore
         catch (Exception e) when (e is not ObjectStoreException)
         {
             cancellation.ThrowIfCancellationRequested();
+            if (S3Failure.MayBeOfCredentials(e))
+            {
+                (_credentials as RenewableCredentials)?.Renew();
+            }
+
             throw new S3Failure(_settings, connection?.Server, operation, key).Describe(e, deadline.Token.IsCancellationRequested);
         }
     }
@@ -246,6 +252,12 @@ public sealed class S3ObjectStore : IObjectStore
 
     private S3Connection CreateClient()
     {
+        if (_settings.Bucket.EndsWith(S3Settings.DirectoryBucketSuffix, StringComparison.Ordinal)
+            || _settings.Bucket.EndsWith(S3Settings.DirectoryAccessPointSuffix, StringComparison.Ordinal))
+        {
+            throw new ObjectStoreException($"{Url} {S3Settings.DirectoryBucketProblem}; give a general purpose bucket");
+        }
+
         var config = new AmazonS3Config
         {
             ForcePathStyle = _settings.UsesPathStyle,
@@ -255,6 +267,14 @@ public sealed class S3ObjectStore : IObjectStore
             RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
             ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
         };
+        if (_settings.Connect is { } connect)
+        {
+            config.HttpClientFactory = new AwsHttpClients(connect);
+
+            // The SDK creates the client that assumes a role itself, and only this setting of the process reaches it.
+            AWSConfigs.HttpClientFactory ??= config.HttpClientFactory;
+        }
+
         if (_settings.Endpoint.Length > 0)
         {
             config.ServiceURL = _settings.Endpoint;
@@ -267,7 +287,7 @@ public sealed class S3ObjectStore : IObjectStore
             config.RegionEndpoint = RegionEndpoint.GetBySystemName(_settings.Region);
         }
 
-        AmazonS3Client client = _credentials is null ? new(config) : new(_credentials, config);
+        var client = new AmazonS3Client(_credentials, config);
         var server = new Uri(client.DetermineServiceOperationEndpoint(new ListObjectsV2Request { BucketName = _settings.Bucket }).URL);
         return new S3Connection(client, server.GetLeftPart(UriPartial.Authority), server.Scheme == Uri.UriSchemeHttps);
     }

@@ -18,6 +18,15 @@ public enum S3Encryption
 /// <param name="Prefix">The path below the bucket, without slashes at its ends; may be empty.</param>
 public sealed record S3Settings(string Bucket, string Prefix)
 {
+    /// <summary>The end of a directory bucket's name (S3 Express One Zone). The AWS SDK recognizes one by that, on any server.</summary>
+    public const string DirectoryBucketSuffix = "--x-s3";
+
+    /// <summary>The end of the name of a directory bucket's access point.</summary>
+    public const string DirectoryAccessPointSuffix = "--xa-s3";
+
+    /// <summary>Why such a bucket is refused.</summary>
+    public const string DirectoryBucketProblem = "names a directory bucket, which neither checks Content-MD5 nor lists its keys in order";
+
     /// <summary>The address of an S3-compatible server; empty for AWS.</summary>
     public string Endpoint { get; init; } = "";
 
@@ -35,6 +44,12 @@ public sealed record S3Settings(string Bucket, string Prefix)
 
     /// <summary>How long a call may make no progress. The AWS SDK itself would wait for 24 days.</summary>
     public TimeSpan StallTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// Opens the connections to the store, and to the service that gives a role's credentials. Null leaves that to .NET, whose name
+    /// look-ups block a thread of the pool.
+    /// </summary>
+    public Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? Connect { get; init; }
 
     /// <summary>The location, as <c>s3://BUCKET/PREFIX</c>.</summary>
     public string Url => $"s3://{Bucket}/{Prefix}".TrimEnd('/');

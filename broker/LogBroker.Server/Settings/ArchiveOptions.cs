@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using LogBroker.Archive;
 using LogBroker.Archive.S3;
+using LogBroker.Rpc;
 using LogBroker.Server.Configuration;
 using LogBroker.Storage;
 
@@ -82,6 +83,12 @@ internal sealed class ArchiveOptions
             if (S3Path[0].Length < 3 || !IsName(S3Path[0]))
             {
                 return Error("has no bucket name of at least three letters, digits, '-' and '.'", UrlRemedy);
+            }
+
+            if (S3Path[0].EndsWith(S3Settings.DirectoryBucketSuffix, StringComparison.Ordinal)
+                || S3Path[0].EndsWith(S3Settings.DirectoryAccessPointSuffix, StringComparison.Ordinal))
+            {
+                return Error(S3Settings.DirectoryBucketProblem, "give a general purpose bucket");
             }
 
             if (S3Path.Any(part => !IsName(part.Replace('=', '-')) || part is "." or ".."))
@@ -198,5 +205,6 @@ internal sealed class ArchiveOptions
             _ => S3Encryption.Bucket,
         },
         KmsKey = _config.Text(ArchiveConfigKeys.KmsKey),
+        Connect = HostConnector.OpenStreamAsync,
     });
 }

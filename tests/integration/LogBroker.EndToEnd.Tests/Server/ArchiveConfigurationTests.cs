@@ -34,6 +34,8 @@ public sealed class ArchiveConfigurationTests
     [InlineData("Archive:Url=s3:/logs", "is neither an s3:// address nor a path")]
     [InlineData("Archive:Url=http://minio:9000/logs", "Archive:Endpoint takes the address of a server")]
     [InlineData("Archive:Url=s3://minio:9000/logs", "has no bucket name")]
+    [InlineData("Archive:Url=s3://logs--euw1-az1--x-s3/prod", "names a directory bucket")]
+    [InlineData("Archive:Url=s3://logs--euw1-az1--xa-s3", "give a general purpose bucket")]
     [InlineData("Archive:Url=s3://logs/a//b", "has an invalid prefix")]
     [InlineData("Archive:Url=s3://logs/../b", "has an invalid prefix")]
     [InlineData("Archive:Url=/srv/data/", "is the data directory")]

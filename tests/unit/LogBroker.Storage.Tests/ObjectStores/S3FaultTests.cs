@@ -1,5 +1,9 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
+using Amazon;
 using Amazon.Runtime;
 using LogBroker.Archive.S3;
 using LogBroker.Testing;
@@ -96,6 +100,43 @@ public sealed class S3FaultTests
         using S3ObjectStore store = Open(mock);
 
         await AssertFailsAsync(store.Put("c/a", new byte[1], Cancellation), expected);
+    }
+
+    [Fact]
+    public async Task The_name_of_the_server_is_left_to_the_callback_that_connects()
+    {
+        using var mock = new MockS3(request => request.RespondAsync(204));
+        ConcurrentQueue<string> hosts = []; // the stores of other tests may get this callback too
+        async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
+        {
+            hosts.Enqueue(context.DnsEndPoint.Host);
+            var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+            await socket.ConnectAsync(IPAddress.Loopback, context.DnsEndPoint.Port, cancellation);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+
+        string endpoint = $"http://localhost:{new Uri(mock.Settings.Endpoint).Port}";
+        using var store = new S3ObjectStore(mock.Settings with { Endpoint = endpoint, Connect = ConnectAsync });
+        try
+        {
+            await store.Delete("c/a", Cancellation);
+            Assert.Contains("localhost", hosts);
+            Assert.IsType<AwsHttpClients>(new Amazon.SecurityToken.AmazonSecurityTokenServiceConfig().HttpClientFactory);
+        }
+        finally
+        {
+            AWSConfigs.HttpClientFactory = null;
+        }
+    }
+
+    [Fact]
+    public async Task A_directory_bucket_is_refused_without_a_request()
+    {
+        using var mock = new MockS3(request => request.RespondAsync(200));
+        using var store = new S3ObjectStore(mock.Settings with { Bucket = "logs--euw1-az1--x-s3" });
+
+        await AssertFailsAsync(store.List("c/", Cancellation), "names a directory bucket");
+        Assert.Empty(mock.Requests);
     }
 
     [Fact]
