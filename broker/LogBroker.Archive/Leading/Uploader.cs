@@ -71,6 +71,14 @@ internal sealed class Uploader(ArchiveNode node, PartitionReplica replica, Actio
         Volatile.Write(ref _backlog, new Backlog(from, bytes, appended, hasRecords ? node.NowMs - Math.Min(ageMs, int.MaxValue) : null));
     }
 
+    /// <summary>The part of <see cref="Bytes"/> before <see cref="Limit"/>, which the next upload can take.</summary>
+    public async Task<long> MeasureStableBytes()
+    {
+        long bytes = Bytes;
+        Offset limit = Limit;
+        return replica.Log.Bounds.End > limit ? bytes - await node.Work(() => replica.Log.BytesFrom(limit)) : bytes;
+    }
+
     /// <summary>Uploads one object. Returns null if it must wait for memory first; it then wakes the work.</summary>
     /// <param name="prefix">The prefix of its key.</param>
     /// <param name="from">Its first offset: <see cref="From"/>, or that of a small object which it replaces.</param>

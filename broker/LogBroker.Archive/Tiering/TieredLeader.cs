@@ -16,6 +16,9 @@ internal sealed class TieredLeader : LeaderWork
     /// <summary>A last object below this part of the usual size is uploaded again with the next records (A3).</summary>
     private const int SmallObjectDivisor = 16;
 
+    /// <summary>An upload repeats at most this many bytes for each new one (A3).</summary>
+    private const int RepeatedBytesFactorMax = 8;
+
     private static readonly TimeSpan StartCheckInterval = TimeSpan.FromSeconds(1);
 
     private readonly Uploader _uploader;
@@ -402,7 +405,7 @@ internal sealed class TieredLeader : LeaderWork
             return false;
         }
 
-        ArchiveObject? small = chain.LastOwn is { } last && last.Until == missing && MayExtend(last, chain) ? last : null;
+        ArchiveObject? small = await FindObjectToExtend(chain, missing);
         if (await AdvanceStartDuring(_uploader.TryUpload(Prefix, small?.Name.First ?? missing, small?.Bytes ?? 0)) is not { } stored)
         {
             return false;
@@ -431,6 +434,18 @@ internal sealed class TieredLeader : LeaderWork
         }
 
         return await upload;
+    }
+
+    /// <summary>Returns the last object if the next upload is to replace it, or null (A3).</summary>
+    private async Task<ArchiveObject?> FindObjectToExtend(ObjectChain chain, Offset missing)
+    {
+        if (chain.LastOwn is not { } last || last.Until != missing || !MayExtend(last, chain))
+        {
+            return null;
+        }
+
+        long newBytes = await _uploader.MeasureStableBytes();
+        return last.Bytes <= RepeatedBytesFactorMax * newBytes ? last : null;
     }
 
     /// <summary>An object that keeps growing would keep its oldest records beyond their retention.</summary>

@@ -332,6 +332,31 @@ public sealed class ArchiveScenarioTests
         Assert.Equal(0, s.Status(T).LocalStartOffset);
     }
 
+    /// <summary>Regression: every upload repeated the whole last object, so a day's 3.75 MiB took 540 MiB of a versioned bucket.</summary>
+    [Fact]
+    public void A3_ASlowPartitionUploadsEachByteOnlyAFewTimes()
+    {
+        const int Uploads = 48;
+        using var s = new ArchiveScript(nodes: 1, with: settings => settings with { ObjectBytesMax = 1 << 20 });
+        s.Script.Create(T.Topic, 1, Pairs("remote.storage.enable=true segment.bytes=1048576"));
+        long lagMsMax = 2 * s.Cluster.Settings.Archive.UploadIntervalMs;
+        Dictionary<string, int> versions = [];
+        for (int i = 1; i <= Uploads; i++)
+        {
+            s.Write(T, 1);
+            s.Until(() => s.Status(T).ArchivedEndOffset == i || s.Status(T).UnarchivedAgeMs > lagMsMax);
+            Assert.Equal(i, s.Status(T).ArchivedEndOffset);
+            foreach (string key in s.ArchivedKeys())
+            {
+                versions[key] = s.Store.Objects[key].Length;
+            }
+        }
+
+        Assert.Equal(Uploads, versions.Count);
+        Assert.InRange(versions.Values.Sum(), 0, 5 * s.Status(T).ArchivedBytes);
+        Assert.InRange(s.Status(T).Objects, 1, Uploads / 8);
+    }
+
     [Fact]
     public void A6_TheFeatureIsUsedOnlyAfterTheFirstUpload()
     {
