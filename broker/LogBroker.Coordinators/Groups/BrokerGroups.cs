@@ -113,19 +113,11 @@ internal sealed class BrokerGroups(
             : coordinator.Runtime.Redirect(group);
     }
 
-    public async ValueTask<IReadOnlyList<GroupListing>> List(CancellationToken cancellation)
-    {
-        var all = new List<GroupListing>();
-        foreach (GroupCoordinator coordinator in coordinators.Host.All)
-        {
-            if (coordinator.Runtime.Replica.AdvertisedView.Serves)
-            {
-                all.AddRange(await coordinators.Host.Call<IReadOnlyList<GroupListing>>(coordinator.Descriptions.List, cancellation));
-            }
-        }
+    public async ValueTask<IReadOnlyList<GroupListing>> List(CancellationToken cancellation) =>
+        [.. (await ListUnsorted(cancellation)).OrderBy(g => g.Group, StringComparer.Ordinal)];
 
-        return [.. all.OrderBy(g => g.Group, StringComparer.Ordinal)];
-    }
+    public async ValueTask<IEnumerable<GroupListing>> ListAfter(string group, CancellationToken cancellation) =>
+        InOrder((await ListUnsorted(cancellation)).Where(g => string.CompareOrdinal(g.Group, group) > 0));
 
     public async ValueTask<Result<DescribedGroup>> Describe(string group, CancellationToken cancellation)
     {
@@ -184,6 +176,29 @@ internal sealed class BrokerGroups(
     /// <summary>Returns an error if a request has too many entries, else null.</summary>
     public static BrokerError? TooMany(string field, int count) => count <= OffsetsPerCommitMax ? null : new BrokerError(
         ErrorCode.LimitExceeded, $"{field} has {count} entries, at most {OffsetsPerCommitMax} are allowed");
+
+    private static IEnumerable<GroupListing> InOrder(IEnumerable<GroupListing> groups)
+    {
+        var heap = new PriorityQueue<GroupListing, string>(groups.Select(g => (g, g.Group)), StringComparer.Ordinal);
+        while (heap.TryDequeue(out GroupListing? next, out _))
+        {
+            yield return next;
+        }
+    }
+
+    private async ValueTask<List<GroupListing>> ListUnsorted(CancellationToken cancellation)
+    {
+        var all = new List<GroupListing>();
+        foreach (GroupCoordinator coordinator in coordinators.Host.All)
+        {
+            if (coordinator.Runtime.Replica.AdvertisedView.Serves)
+            {
+                all.AddRange(await coordinators.Host.Call<IReadOnlyList<GroupListing>>(coordinator.Descriptions.List, cancellation));
+            }
+        }
+
+        return all;
+    }
 
     private async ValueTask<(TopicId[] Topics, BrokerError?[] Errors)> CheckOffsets(IReadOnlyList<OffsetToStore> offsets)
     {

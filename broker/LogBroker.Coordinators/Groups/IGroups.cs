@@ -46,6 +46,11 @@ public interface IGroups
     /// <summary>Groups that this node coordinates, in order of id.</summary>
     ValueTask<IReadOnlyList<GroupListing>> List(CancellationToken cancellation);
 
+    /// <summary>
+    /// As <see cref="List"/>, but only ids after a given one. They are sorted as they are enumerated, so a page need not sort all groups.
+    /// </summary>
+    ValueTask<IEnumerable<GroupListing>> ListAfter(string group, CancellationToken cancellation);
+
     /// <summary>Describes a group's current state; UnknownGroup if it does not exist.</summary>
     ValueTask<Result<DescribedGroup>> Describe(string group, CancellationToken cancellation);
 

@@ -137,8 +137,8 @@ internal sealed class GroupsService(IBroker broker, LocalNodeInfo facts)
         long bytes = 0;
 
         // Leaves out the group with the empty id too, which only Kafka's protocol can name.
-        var groups = (await broker.Groups.List(context.CancellationToken))
-            .Where(g => string.CompareOrdinal(g.Group, request.PageToken) > 0 && caller.MayDescribeGroup(g.Group));
+        var groups = (await broker.Groups.ListAfter(request.PageToken, context.CancellationToken))
+            .Where(g => caller.MayDescribeGroup(g.Group));
         foreach (var chunk in groups.Select(GroupMessages.ToMessage).Chunk(DescribeConcurrency))
         {
             Result<DescribedGroup>[] described = !request.WithDescriptions ? []

@@ -37,6 +37,7 @@ public sealed class ThreeNodesLagTests
         });
         Assert.DoesNotContain(0, seen);
         await cluster.Until(() => coordinator.Measure(Lag + "_max", Group) == 6);
+        Assert.Equal(0, coordinator.Measure("logbroker_consumer_group_held_back", Group));
 
         // The age counts from the append. The records' own timestamps are in 1970.
         Assert.InRange(coordinator.Measure(Lag + "_seconds", Group) ?? -1, 0, (long)time.Elapsed.TotalSeconds + 1);
