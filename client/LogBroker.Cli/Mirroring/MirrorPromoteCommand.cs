@@ -37,8 +37,8 @@ internal sealed class MirrorPromoteCommand
                 ("mirror promote kafka1:9092 --topics orders", "one topic"),
                 ("mirror promote --force", "the source is lost"),
             ],
-            Details = "Refuses while the source receives records, has an open transaction, or is ahead of the copy or of a group that "
-                + "has moved. Safe to repeat.",
+            Details = "Refuses while the source receives records, has an open transaction, or is ahead of the copy\n"
+                + "or of a group that has moved. Safe to repeat.",
             Run = MirrorArguments.WithExitCodes(it.RunAsync),
         };
     }

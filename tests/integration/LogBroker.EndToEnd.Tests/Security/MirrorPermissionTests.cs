@@ -29,7 +29,7 @@ public sealed class MirrorPermissionTests : IAsyncLifetime
     }
 
     [HeavyTheory]
-    [InlineData("", "", "continues at its oldest unfinished records in jobs", true)]
+    [InlineData("", "", "continues with its unfinished records in jobs", true)]
     [InlineData("Describe Topic shop.Job", "", "the source's user lacks the permission Describe on its subject", false)]
     [InlineData("DescribeConfigs Group work", "", "lacks the permission Describe or DescribeConfigs on the group", false)]
     [InlineData("", "Alter Cluster *", "the next records have schema 1, which is not copied", false)]
