@@ -71,7 +71,7 @@ public sealed record BrokerSettings : NodeSettings
             ("GroupAppendBytesMax", GroupAppendBytesMax, 1, 1 << 30),
             ("ProducersPerPartitionMax", ProducersPerPartitionMax, 1, 10_000_000),
             ("ClockJumpHoldMs", ClockJumpHoldMs, 0, long.MaxValue / 2),
-            ("Defaults.OffsetsRetentionMs", Defaults.OffsetsRetentionMs, 1, long.MaxValue / 2),
+            ("Defaults.OffsetsRetentionMs", Defaults.OffsetsRetentionMs, -1, long.MaxValue / 2),
             ("Groups.OffsetsCheckMs", Groups.OffsetsCheckMs, 1, long.MaxValue / 2),
             ("Groups.CommitMsMax", Groups.CommitMsMax, 1, int.MaxValue),
             ("Defaults.TransactionalIdExpiryMs", Defaults.TransactionalIdExpiryMs, 1, long.MaxValue / 2),

@@ -7,6 +7,16 @@ namespace LogBroker.Coordinators;
 public sealed partial class ClassicGroupMachine
 {
     /// <summary>
+    /// The name of the group's assignor if it is the application's own and sends members data with their partitions, as that of Kafka
+    /// Streams does; else null. The coordinator could not do its job.
+    /// </summary>
+    public string? IrreplaceableAssignor =>
+        _protocolType == ConsumerProtocol.Type && _protocol is not null && GroupAssignors.InPlaceOf(_protocol).Length == 0
+        && _members.Values.Any(member => ConsumerProtocol.AssignmentOf(member.Assignment)?.UserData is { Length: > 0 })
+            ? _protocol
+            : null;
+
+    /// <summary>
     /// Returns the records of a consumer-protocol group with the same members and assignments. Returns null if the protocol type is not
     /// "consumer", a member's metadata or assignment is unreadable, or two members share a partition.
     /// </summary>

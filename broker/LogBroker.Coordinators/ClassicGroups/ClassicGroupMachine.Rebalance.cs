@@ -132,6 +132,10 @@ public sealed partial class ClassicGroupMachine
         {
             _isStarted = true;
             RestartSessions();
+            if (_members.Count > 0 && _leaderId is null)
+            {
+                PrepareRebalance();
+            }
         }
     }
 

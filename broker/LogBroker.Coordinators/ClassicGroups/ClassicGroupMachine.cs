@@ -55,7 +55,10 @@ public sealed partial class ClassicGroupMachine
     /// <summary>Restores a group from its record.</summary>
     /// <param name="groupId">The group's id, already validated.</param>
     /// <param name="limits">The limits on group size and timeouts.</param>
-    /// <param name="record">The newest record. For a new group, pass one without members: it sets the initial generation.</param>
+    /// <param name="record">
+    /// The newest record. For a new group, pass one without members: it sets the initial generation. One with members and no leader is from
+    /// a conversion, and makes the group rebalance with its first event.
+    /// </param>
     public ClassicGroupMachine(string groupId, GroupLimits limits, GroupMetadataValue record)
     {
         _group = groupId;
@@ -183,6 +186,14 @@ public sealed partial class ClassicGroupMachine
 
         return topics;
     }
+
+    /// <summary>By topic, one more than the highest partition that a member is assigned.</summary>
+    public Dictionary<TopicId, int> AssignedPartitionCounts(GroupTopics topics) => _members.Values
+        .Select(member => _protocolType == ConsumerProtocol.Type ? ConsumerProtocol.AssignmentOf(member.Assignment) : null)
+        .SelectMany(assignment => assignment is null ? GroupPartitionSet.Empty : ConsumerProtocol.PartitionsOf(assignment, topics))
+        .Where(partition => partition.Index is >= 0 and < int.MaxValue)
+        .GroupBy(partition => partition.Topic)
+        .ToDictionary(topic => topic.Key, topic => topic.Max(partition => partition.Index) + 1);
 
     /// <summary>The group's record as it would be written now.</summary>
     /// <param name="wallClockMs">When the group entered its current state, in milliseconds since 1970-01-01.</param>

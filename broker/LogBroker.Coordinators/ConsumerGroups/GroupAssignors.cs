@@ -14,11 +14,23 @@ public static class GroupAssignors
     /// </summary>
     public const string Range = "range";
 
+    /// <summary>The assignor that does the job of a classic one that Kafka's clients ship; "" for any other.</summary>
+    internal static string InPlaceOf(string classicProtocol) => classicProtocol switch
+    {
+        "range" => Range,
+        "roundrobin" or "sticky" or "cooperative-sticky" => Uniform,
+        _ => "",
+    };
+
+    /// <summary>The assignor that a member prefers, or "". For a classic member, its first protocol decides.</summary>
+    internal static string PreferenceOf(GroupMemberMetadata member) =>
+        member.ClassicProtocols is [var first, ..] ? InPlaceOf(first.Name) : member.Assignor;
+
     /// <summary>Returns the assignor that most members prefer; uniform on a tie or if none has a preference.</summary>
     internal static string PreferredBy(IReadOnlyCollection<GroupMember> members)
     {
-        int range = members.Count(m => m.Metadata.Assignor == Range);
-        int uniform = members.Count(m => m.Metadata.Assignor == Uniform);
+        int range = members.Count(m => PreferenceOf(m.Metadata) == Range);
+        int uniform = members.Count(m => PreferenceOf(m.Metadata) == Uniform);
         return range > uniform ? Range : Uniform;
     }
 

@@ -67,7 +67,11 @@ public abstract record GroupEvent
     /// <param name="SeenAssignmentNumber">Number of the last assignment on this stream that it has acted on; 0 before the first.</param>
     /// <param name="Held">All partitions that it owns, or null if not reported.</param>
     public sealed record HeartbeatReceived(
-        long Stream, string MemberId, int MemberEpoch, int SeenAssignmentNumber, GroupPartitionSet? Held) : GroupEvent;
+        long Stream, string MemberId, int MemberEpoch, int SeenAssignmentNumber, GroupPartitionSet? Held) : GroupEvent
+    {
+        /// <summary>True to send its assignment again.</summary>
+        public bool WantsAssignment { get; init; }
+    }
 
     /// <summary>A member left. A static member that leaves temporarily keeps its assignment until its session expires.</summary>
     public sealed record MemberLeft(string MemberId, int MemberEpoch, bool IsTemporary) : GroupEvent;

@@ -217,7 +217,8 @@ public sealed partial class GroupMachine
             _needsNewEpoch = true;
         }
 
-        _needsNewEpoch |= facts.Rack != member.Metadata.Rack || facts.Assignor != member.Metadata.Assignor;
+        _needsNewEpoch |= facts.Rack != member.Metadata.Rack
+            || GroupAssignors.PreferenceOf(facts) != GroupAssignors.PreferenceOf(member.Metadata);
         member.Metadata = facts;
         _effects.Append.Add(new GroupRecord.MemberMetadataRecord(_group, member.Id, facts));
     }
@@ -275,7 +276,12 @@ public sealed partial class GroupMachine
         }
 
         member.HasRequest = true;
-        if (!IsAtTarget(member))
+        if (heartbeat.WantsAssignment)
+        {
+            member.Sent = null;
+        }
+
+        if (!IsAtTarget(member) || heartbeat.WantsAssignment)
         {
             MarkDirty(member);
         }
@@ -400,9 +406,14 @@ public sealed partial class GroupMachine
             }
         }
 
+        AppendTombstones(member.Id, _effects);
+    }
+
+    private void AppendTombstones(string memberId, GroupEffects effects)
+    {
         foreach (short key in (short[])[8, 7, 5])
         {
-            _effects.Append.Add(new GroupRecord.Tombstone(_group, key, member.Id));
+            effects.Append.Add(new GroupRecord.Tombstone(_group, key, memberId));
         }
     }
 

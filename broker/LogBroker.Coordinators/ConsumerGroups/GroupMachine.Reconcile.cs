@@ -219,9 +219,13 @@ public sealed partial class GroupMachine
         foreach (GroupMember member in _dirty.Values)
         {
             var current = new GroupRecord.CurrentAssignmentRecord(
-                _group, member.Id, member.Epoch, member.PreviousEpoch, member.State, member.Assigned, member.PendingRevocation);
+                _group, member.Id, member.Epoch, member.PreviousEpoch, member.State, member.Assigned, member.PendingRevocation)
+            {
+                Epochs = member.Recorded.Epochs,
+            };
             if (current != member.Recorded)
             {
+                current = current with { Epochs = EpochsOf(member) };
                 member.Recorded = current;
                 _effects.Append.Add(current);
             }
@@ -235,6 +239,12 @@ public sealed partial class GroupMachine
 
         _dirty.Clear();
     }
+
+    /// <summary>A partition that the member's last record has keeps its epoch. Any other gets the member's.</summary>
+    private static AssignmentEpochs EpochsOf(GroupMember member) => AssignmentEpochs.Of(
+        member.Assigned.Concat(member.PendingRevocation)
+            .Select(partition => (partition, member.Recorded.EpochOf(partition) is > 0 and int since ? since : member.Epoch)),
+        member.Epoch);
 
     private void SendAssignment(GroupMember member)
     {

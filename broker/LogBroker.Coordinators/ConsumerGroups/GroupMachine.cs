@@ -74,6 +74,9 @@ public sealed partial class GroupMachine
     /// <summary>The number of members, including those that left temporarily.</summary>
     public int MembersCount => _members.Count;
 
+    /// <summary>The topics that members subscribe to, as they were last stored.</summary>
+    public IReadOnlyList<GroupTopic> SubscribedTopics => _members.Count == 0 ? [] : _knownTopics;
+
     /// <summary>The ids of the members, in order.</summary>
     public IReadOnlyCollection<string> MemberIds => _members.Keys;
 
@@ -82,6 +85,12 @@ public sealed partial class GroupMachine
 
     /// <summary>Returns a member, even one that left temporarily, or null. Callers must not modify it.</summary>
     internal GroupMember? Find(string memberId) => _members.GetValueOrDefault(memberId);
+
+    /// <summary>
+    /// True if it has only classic members, and all know the same epoch. That can become their generation, so their commits stay valid.
+    /// </summary>
+    internal bool CanBecomeClassic => _members.Values.FirstOrDefault() is { Epoch: > 0 } first
+        && _members.Values.All(member => member is { IsClassic: true, HasRequest: false } && member.Epoch == first.Epoch);
 
     /// <summary>Times that the target has changed since this coordinator took over.</summary>
     public long Rebalances { get; private set; }
@@ -198,6 +207,13 @@ public sealed partial class GroupMachine
                 ("memberEpoch", Text(member.Epoch)));
     }
 
+    /// <summary>
+    /// True if an epoch is older than the member's, and the member has owned all the partitions since then. It may then still commit for
+    /// them in that epoch (KIP-1251).
+    /// </summary>
+    public bool HasHeldSince(string memberId, int epoch, IEnumerable<PartitionId> partitions) =>
+        Find(memberId) is { } member && epoch > 0 && epoch < member.Epoch && partitions.All(p => member.Recorded.EpochOf(p) <= epoch);
+
     /// <summary>Checks that a member owns a partition, or is still revoking it, and so may commit for it.</summary>
     /// <returns>Null, or <see cref="ErrorCode.NotAssigned"/>.</returns>
     public BrokerError? ValidateCommit(string memberId, PartitionId partition)
@@ -225,10 +241,14 @@ public sealed partial class GroupMachine
     public BrokerError? RequireEmpty() =>
         _members.Count == 0 ? null : Error(ErrorCode.GroupNotEmpty, $"has {_members.Count} members: {ShowMembers()}");
 
-    /// <summary>Deletes an empty group by appending its tombstones. The machine must not be used afterwards.</summary>
+    /// <summary>Appends the tombstones of all the group's records. Once they are written, the machine must not be used.</summary>
     public void Delete(GroupEffects effects)
     {
-        Invariant.Require(_members.Count == 0);
+        foreach (string member in _members.Keys)
+        {
+            AppendTombstones(member, effects);
+        }
+
         effects.Append.Add(new GroupRecord.Tombstone(_group, 4, ""));
         effects.Append.Add(new GroupRecord.Tombstone(_group, 6, ""));
         effects.Append.Add(new GroupRecord.Tombstone(_group, 3, ""));

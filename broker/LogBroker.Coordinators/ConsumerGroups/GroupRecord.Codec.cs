@@ -64,8 +64,8 @@ public abstract partial record GroupRecord
                 MemberEpoch = current.Epoch,
                 PreviousMemberEpoch = current.PreviousEpoch,
                 State = (sbyte)current.State,
-                Assigned = CurrentTopics(current.Assigned),
-                PendingRevocation = CurrentTopics(current.PendingRevocation),
+                Assigned = CurrentTopics(current.Assigned, current),
+                PendingRevocation = CurrentTopics(current.PendingRevocation, current),
             },
             _ => null,
         };
@@ -138,7 +138,10 @@ public abstract partial record GroupRecord
             value.PreviousMemberEpoch,
             (GroupMemberState)value.State,
             SetOf(value.Assigned),
-            SetOf(value.PendingRevocation)),
+            SetOf(value.PendingRevocation))
+        {
+            Epochs = AssignmentEpochs.Of(value.Assigned.Concat(value.PendingRevocation).SelectMany(EpochsOf), value.MemberEpoch),
+        },
         _ => null,
     };
 
@@ -202,8 +205,22 @@ public abstract partial record GroupRecord
     private static TargetValue.TopicPartitions[] TargetTopics(GroupPartitionSet set) =>
         [.. set.ByTopic().Select(static t => new TargetValue.TopicPartitions { TopicId = t.Topic.Value, Partitions = [.. t.Partitions] })];
 
-    private static CurrentValue.TopicPartitions[] CurrentTopics(GroupPartitionSet set) =>
-        [.. set.ByTopic().Select(static t => new CurrentValue.TopicPartitions { TopicId = t.Topic.Value, Partitions = [.. t.Partitions] })];
+    private static CurrentValue.TopicPartitions[] CurrentTopics(GroupPartitionSet set, CurrentAssignmentRecord current) =>
+        [.. set.ByTopic().Select(t => CurrentTopic(t.Topic, t.Partitions, current))];
+
+    private static CurrentValue.TopicPartitions CurrentTopic(TopicId topic, IReadOnlyList<int> partitions, CurrentAssignmentRecord current)
+    {
+        int[] epochs = [.. partitions.Select(index => current.Epochs.Find(new PartitionId(topic, index)) ?? current.Epoch)];
+        return new()
+        {
+            TopicId = topic.Value,
+            Partitions = [.. partitions],
+            AssignmentEpochs = epochs.AsSpan().ContainsAnyExcept(current.Epoch) ? epochs : [],
+        };
+    }
+
+    private static IEnumerable<(PartitionId, int)> EpochsOf(CurrentValue.TopicPartitions topic) =>
+        topic.Partitions.Select(index => new PartitionId(new TopicId(topic.TopicId), index)).Zip(topic.AssignmentEpochs);
 
     private static GroupPartitionSet SetOf(TargetValue.TopicPartitions[] topics) =>
         GroupPartitionSet.Of(topics.SelectMany(static t => t.Partitions.Select(index => new PartitionId(new TopicId(t.TopicId), index))));

@@ -1,3 +1,5 @@
+using LogBroker.Protocol;
+
 namespace LogBroker.Coordinators;
 
 /// <summary>
@@ -43,7 +45,15 @@ public abstract partial record GroupRecord(string Group)
         GroupMemberState State,
         GroupPartitionSet Assigned,
         GroupPartitionSet PendingRevocation)
-        : GroupRecord(Group);
+        : GroupRecord(Group)
+    {
+        /// <summary>Since when it has its partitions.</summary>
+        public AssignmentEpochs Epochs { get; init; } = AssignmentEpochs.None;
+
+        /// <summary>The epoch since which it owns a partition; null if it does not.</summary>
+        public int? EpochOf(PartitionId partition) =>
+            Assigned.Contains(partition) || PendingRevocation.Contains(partition) ? Epochs.Find(partition) ?? Epoch : null;
+    }
 
     /// <summary>A tombstone.</summary>
     /// <param name="Group">The group's id.</param>

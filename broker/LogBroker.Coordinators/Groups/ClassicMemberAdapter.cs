@@ -70,7 +70,12 @@ internal sealed class ClassicMemberAdapter(CoordinatorRuntime runtime, ServedGro
         // Validate again after the commit: this member's partitions may have been assigned to others in the meantime.
         group.Await(failed =>
         {
-            KafkaError latestError = failed is null ? group.Validate(sync.Member, sync.Generation, out _) : CoordinatorErrors.Of(failed);
+            KafkaError latestError = group switch
+            {
+                _ when failed is not null => CoordinatorErrors.Of(failed),
+                { Classic: not null } => KafkaError.RebalanceInProgress,
+                _ => group.Validate(sync.Member, sync.Generation, out _),
+            };
             response(latestError != KafkaError.None
                 ? new ClassicResponse.Code(0, latestError)
                 : new ClassicResponse.Synced(

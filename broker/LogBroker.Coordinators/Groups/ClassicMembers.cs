@@ -56,6 +56,15 @@ internal sealed class ClassicMembers(
         return error;
     }
 
+    /// <summary>Converts a group that has only classic members left, and starts its rebalance.</summary>
+    public void ConvertIfOnlyClassic(CoordinatedGroup group)
+    {
+        if (kinds.TryReturnToClassic(group))
+        {
+            Dispatch(group, TimePassed);
+        }
+    }
+
     /// <summary>Restarts session timers: a new coordinator has not received any heartbeats yet.</summary>
     public void StartTimers()
     {

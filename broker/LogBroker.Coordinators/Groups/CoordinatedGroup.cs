@@ -41,6 +41,29 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
     /// <summary>The machine's next timer deadline, in milliseconds of monotonic time.</summary>
     public long WakeAtMs { get; set; } = long.MaxValue;
 
+    /// <summary>True if it has no members, timers or open transactions.</summary>
+    public bool IsIdle => MembersCount == 0 && WakeAtMs == long.MaxValue && PendingOffsets.IsEmpty && Pending.Count == 0;
+
+    /// <summary>
+    /// The partitions whose offsets were last used at or before a time. An offset is used when it is committed, while a member subscribes
+    /// to its topic, and in an empty group until its last member left.
+    /// </summary>
+    public IEnumerable<TopicPartition> OffsetsUnusedSince(long timeMs)
+    {
+        IEnumerable<TopicPartition> old = Offsets.Where(offset => offset.Value.CommittedAtMs <= timeMs).Select(offset => offset.Key);
+        if (MembersCount == 0)
+        {
+            return EmptySinceMs <= timeMs ? old : [];
+        }
+
+        Func<string, bool>? isSubscribedTo = null;
+        return old.Where(partition => !(isSubscribedTo ??= Subscriptions())(partition.Topic));
+    }
+
+    /// <summary>By topic, the partition count for which the members last got their assignments.</summary>
+    public Dictionary<TopicId, int> AssignedPartitionCounts(GroupTopics topics) =>
+        Classic?.AssignedPartitionCounts(topics) ?? Machine.SubscribedTopics.ToDictionary(t => t.Id, t => t.PartitionCount);
+
     /// <summary>Returns null if the group is empty, else an error that names its members.</summary>
     public BrokerError? RequireEmpty() => Classic is null ? Machine.RequireEmpty() : Classic.RequireEmpty();
 
@@ -80,8 +103,8 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
         _ => Machine.DescribeAt(nowMs) with { Kafka = Kafka },
     };
 
-    /// <summary>Validates a commit by Kafka's rules, which let any member commit for any partition.</summary>
-    public KafkaError ValidateCommit(ClassicCommit commit, long nowMs)
+    /// <summary>Validates a commit by Kafka's rules, which let a member commit for any partition in its present epoch.</summary>
+    public KafkaError ValidateCommit(ClassicCommit commit, IEnumerable<PartitionId> partitions, long nowMs)
     {
         if (Classic is not null)
         {
@@ -94,21 +117,20 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
         }
 
         bool isTooOld = !commit.SupportsEpochs && Machine.Find(commit.Member.MemberId) is { Metadata.Protocol: MemberProtocol.Consumer };
-        return isTooOld ? KafkaError.UnsupportedVersion : Validate(commit.Member, commit.Generation, out _);
+        return isTooOld ? KafkaError.UnsupportedVersion : ValidateEpoch(commit, partitions);
     }
 
     /// <summary>
     /// Validates a transaction's commit. As in Kafka, one that names no member is accepted even if the group has members.
     /// </summary>
-    public KafkaError ValidateTransactionalCommit(ClassicCommit commit, long nowMs)
+    public KafkaError ValidateTransactionalCommit(ClassicCommit commit, IEnumerable<PartitionId> partitions, long nowMs)
     {
         if (commit is { Generation: < 0, Member: { MemberId: "", InstanceId: null } })
         {
             return KafkaError.None;
         }
 
-        return (Classic?.ValidateCommit(commit.Member, commit.Generation, nowMs)
-            ?? Validate(commit.Member, commit.Generation, out _)) switch
+        return (Classic?.ValidateCommit(commit.Member, commit.Generation, nowMs) ?? ValidateEpoch(commit, partitions)) switch
         {
             KafkaError.RebalanceInProgress when Classic is not null => KafkaError.None,
             KafkaError.RebalanceInProgress or KafkaError.StaleMemberEpoch => KafkaError.IllegalGeneration,
@@ -153,5 +175,13 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
         }
 
         Streams.Clear();
+    }
+
+    private KafkaError ValidateEpoch(ClassicCommit commit, IEnumerable<PartitionId> partitions)
+    {
+        KafkaError error = Validate(commit.Member, commit.Generation, out _);
+        return error == KafkaError.StaleMemberEpoch && Machine.HasHeldSince(commit.Member.MemberId, commit.Generation, partitions)
+            ? KafkaError.None
+            : error;
     }
 }

@@ -15,6 +15,7 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
     private readonly TakeoverSummary _takeovers;
     private readonly OffsetWriter _offsetWriter;
     private readonly GroupTransactions _transactions;
+    private readonly AddedPartitions _addedPartitions;
 
     public GroupCoordinator(
         LocalNode self, GroupSettings settings, ClusterMetrics metrics, CoordinatorRuntime runtime, ServedGroups groups,
@@ -32,7 +33,9 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         Heartbeats = new GroupHeartbeats(runtime, groups, Members);
         _offsetWriter = new OffsetWriter(self, settings, runtime, groups);
         _transactions = new GroupTransactions(self, runtime, groups, _offsetWriter, router);
-        Offsets = new GroupOffsets(self, settings, metrics, runtime, groups, _offsetWriter, _transactions);
+        Offsets = new GroupOffsets(self, metrics, runtime, groups, _offsetWriter, _transactions);
+        Expiry = new OffsetExpiry(self, runtime, groups, _offsetWriter);
+        _addedPartitions = new AddedPartitions(self, groups, _offsetWriter);
         MirroredOffsets = new MirroredOffsets(self, metrics, runtime, groups, _offsetWriter);
         Descriptions = new GroupDescriptions(self, runtime, groups, Offsets);
     }
@@ -54,20 +57,27 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
     /// <summary>Offsets that a mirror copies. Thread-safe.</summary>
     public MirroredOffsets MirroredOffsets { get; }
 
+    public OffsetExpiry Expiry { get; }
+
     /// <summary>Group descriptions for operators and metrics. Thread-safe.</summary>
     public GroupDescriptions Descriptions { get; }
 
-    public bool CanLoad => _groups.AreTopicsKnown && _settings.IsReachable();
+    public bool CanLoad => _groups.TryRefreshTopics() && _settings.IsReachable();
 
-    /// <summary>Handles a change of topics or partition counts. Thread-safe.</summary>
-    public void OnTopicsChanged() => Runtime.Post(() =>
+    /// <summary>Makes <see cref="BeforeCommand"/> run, because topics or partition counts have changed. Thread-safe.</summary>
+    public void OnTopicsChanged() => Runtime.Post(static () => { });
+
+    /// <summary>Only this shows groups new topics, so no record has a new partition count before the starts are written.</summary>
+    public void BeforeCommand()
     {
-        if (Runtime.IsServing)
+        GroupTopics before = _groups.Topics;
+        if (_groups.TryRefreshTopics() && !ReferenceEquals(_groups.Topics, before))
         {
+            _addedPartitions.OnTopicsChanged(before);
             Members.OnTopicsChanged();
-            Offsets.DeleteOffsets(isExpiry: false);
+            Expiry.DeleteOfDeletedTopics();
         }
-    });
+    }
 
     public BrokerError? Load(IEnumerable<LiveRecord> liveRecords)
     {
@@ -129,10 +139,13 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
 
     public void OnServing()
     {
+        _groups.TryRefreshTopics();
+        _addedPartitions.OnLoaded();
         Members.StartTimers();
         _classic.StartTimers();
         _transactions.OnServing();
-        Offsets.DeleteOffsets(isExpiry: false);
+        Expiry.DeleteOfDeletedTopics();
+        Expiry.FindAbandoned();
     }
 
     public void OnLoadFailed(BrokerError error) => GroupLog.GroupsUnreadable(_self.Log, Runtime.Replica.Name.ToString(), error.Message);

@@ -89,7 +89,7 @@ internal sealed class GroupCoordinators : IReplicaPlugin
             _lastExpiryCheckMs = nowMs;
             foreach (var coordinator in Host.All.ToList())
             {
-                coordinator.Offsets.Expire();
+                coordinator.Expiry.RequestCheck();
             }
         }
 

@@ -91,12 +91,14 @@ internal sealed class GroupDescriptions(LocalNode self, CoordinatorRuntime runti
     public void RequestPublish() => runtime.Post(Publish);
 
     /// <summary>Publishes the current snapshots for metrics; empty while not serving.</summary>
-    public void Publish() => Volatile.Write(ref _snapshots, !runtime.IsServing ? [] :
-    [
-        .. groups.All.Select(g => new GroupSnapshot(
-            g.Id,
-            g.MembersCount,
-            g.Rebalances,
-            [.. PartitionsOf(g, g.DescribeAt(self.MonotonicMs, groups.Topics)).Select(p => p.Stored)])),
-    ]);
+    public void Publish() => Volatile.Write(ref _snapshots, runtime.IsServing ? [.. groups.Active.Select(SnapshotOf)] : []);
+
+    /// <summary>Leaves out abandoned offsets, whose lag would grow for ever.</summary>
+    private GroupSnapshot SnapshotOf(CoordinatedGroup group)
+    {
+        HashSet<TopicPartition> abandoned = [.. group.OffsetsUnusedSince(self.WallClockMs - OffsetExpiry.AbandonedAfterMs)];
+        IEnumerable<StoredOffset> partitions = PartitionsOf(group, group.DescribeAt(self.MonotonicMs, groups.Topics))
+            .Where(p => p.Holder.Length > 0 || !abandoned.Contains(p.Stored.Partition)).Select(p => p.Stored);
+        return new GroupSnapshot(group.Id, group.MembersCount, group.Rebalances, [.. partitions]);
+    }
 }

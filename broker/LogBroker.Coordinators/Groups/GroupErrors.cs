@@ -21,6 +21,13 @@ internal static class GroupErrors
         $"this member cannot join group {ShownValue.Of(group)}: it has {classic.MembersCount} members of "
         + $"Kafka's classic protocol and of type {ShownValue.Of(classic.ProtocolType)}; stop them first, or join another group");
 
+    /// <summary>Has the code that Kafka returns.</summary>
+    public static BrokerError HasOwnAssignor(string group, string assignor) => About(
+        ErrorCode.UnknownGroup,
+        group,
+        $"this member cannot join group {ShownValue.Of(group)}: its members use their own assignor {ShownValue.Of(assignor)}, which "
+        + "sends them data that the broker's assignors lack, as in Kafka Streams; join another group, or stop them first");
+
     public static BrokerError UnknownMember(string group, string member) => With(
         About(ErrorCode.UnknownMember, group, $"group {ShownValue.Of(group)} has no member {ShownValue.Of(member)}"),
         ("member", ShownValue.Of(member)[1..^1]));

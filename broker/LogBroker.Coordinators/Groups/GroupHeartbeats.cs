@@ -26,13 +26,13 @@ internal sealed class GroupHeartbeats(CoordinatorRuntime runtime, ServedGroups g
         bool isUnchanged = !request.HasMemberMetadata && member?.Metadata.SessionTimeoutMs == config.SessionTimeoutMs;
         if (request.MemberEpoch > 0 && isUnchanged && stream?.Sink is HeartbeatSink open)
         {
-            open.Await(response, request.IsFull, config.HeartbeatIntervalMs);
+            open.Await(response, request, config.HeartbeatIntervalMs);
             members.OnHeartbeat(stream, request.MemberEpoch, member!.AssignmentNumber, request.Held);
             return;
         }
 
         var sink = new HeartbeatSink();
-        sink.Await(response, request.IsFull, config.HeartbeatIntervalMs);
+        sink.Await(response, request, config.HeartbeatIntervalMs);
         members.Open(
             new MemberStream(runtime.Replica, members, request.Group, request.Member, sink),
             ToOpenRequest(request, member) with { SessionTimeoutMs = config.SessionTimeoutMs!.Value });
@@ -94,24 +94,24 @@ internal sealed class GroupHeartbeats(CoordinatorRuntime runtime, ServedGroups g
     private sealed class HeartbeatSink : IMemberSink
     {
         private MemberMessage.Assigned? _assignment;
-        private bool _isAssignmentUnsent;
+        private IReadOnlyList<GroupTopicPartitions>? _sent;
         private Action<Result<MemberHeartbeatResult>>? _respond;
-        private bool _wantsFullAssignment;
+        private MemberHeartbeat? _request;
         private int? _groupIntervalMs;
 
         /// <summary>Makes the next message respond to this request. An earlier pending request was abandoned by its client.</summary>
-        public void Await(Action<Result<MemberHeartbeatResult>> response, bool isFull, int? groupIntervalMs)
+        public void Await(Action<Result<MemberHeartbeatResult>> response, MemberHeartbeat request, int? groupIntervalMs)
         {
             _respond?.Invoke(new BrokerError(ErrorCode.Timeout, "this heartbeat was superseded by a later one from the same member"));
             _respond = response;
-            _wantsFullAssignment = isFull;
+            _request = request;
             _groupIntervalMs = groupIntervalMs;
         }
 
         public void Assigned(MemberMessage.Assigned assignment)
         {
             _assignment = assignment;
-            _isAssignmentUnsent = true;
+            _sent = null;
             Alive(assignment.Epoch);
         }
 
@@ -126,9 +126,10 @@ internal sealed class GroupHeartbeats(CoordinatorRuntime runtime, ServedGroups g
                     intervalMs = Math.Min(intervalMs, assignment.HeartbeatIntervalMs);
                 }
 
-                response(new MemberHeartbeatResult(
-                    memberEpoch, intervalMs, _isAssignmentUnsent || _wantsFullAssignment ? assignment.Topics : null));
-                _isAssignmentUnsent = false;
+                IReadOnlyList<GroupTopicPartitions> visible = _request!.FilterVisibleTopics(assignment.Topics);
+                bool isKnown = _sent?.SequenceEqual(visible) == true && !_request.IsFull;
+                _sent = visible;
+                response(new MemberHeartbeatResult(memberEpoch, intervalMs, isKnown ? null : visible));
             }
         }
 

@@ -63,12 +63,16 @@ internal sealed class GroupMembers(
     });
 
     /// <summary>Handles a heartbeat on an open stream. Call it on the partition's loop.</summary>
-    public void OnHeartbeat(MemberStream stream, int memberEpoch, int seen, IReadOnlyList<HeldPartitions>? held)
+    public void OnHeartbeat(
+        MemberStream stream, int memberEpoch, int seen, IReadOnlyList<HeldPartitions>? held, bool wantsAssignment = false)
     {
         if (GroupOfOpenStream(stream) is { } group)
         {
             GroupPartitionSet? owned = held is null ? null : SetOf(held);
-            var heartbeat = new GroupEvent.HeartbeatReceived(stream.Number, stream.Member, memberEpoch, seen, owned);
+            var heartbeat = new GroupEvent.HeartbeatReceived(stream.Number, stream.Member, memberEpoch, seen, owned)
+            {
+                WantsAssignment = wantsAssignment,
+            };
             Dispatch(group, heartbeat, CloseOnError(group, stream));
         }
     }
@@ -92,7 +96,7 @@ internal sealed class GroupMembers(
     /// <summary>Fires the group timers that are due.</summary>
     public void CheckTimers(long nowMs)
     {
-        foreach (CoordinatedGroup group in groups.All.ToArray())
+        foreach (CoordinatedGroup group in groups.Active.ToArray())
         {
             if (!runtime.IsServing)
             {
@@ -114,10 +118,13 @@ internal sealed class GroupMembers(
         if (group.Classic is not null)
         {
             classic.CheckTimer(group);
+            return;
         }
-        else
+
+        Dispatch(group, TimePassed);
+        if (runtime.IsServing)
         {
-            Dispatch(group, TimePassed);
+            classic.ConvertIfOnlyClassic(group);
         }
     }
 
@@ -251,6 +258,11 @@ internal sealed class GroupMembers(
         _effects.Clear();
         group.Machine.Apply(input, self.MonotonicMs, groups.Topics, _effects);
         group.WakeAtMs = _effects.WakeAtMs ?? long.MaxValue;
+        if (input is not GroupEvent.TimePassed && group.Machine.CanBecomeClassic)
+        {
+            group.WakeAtMs = self.MonotonicMs; // the timer converts it, because the caller may still use the machine
+        }
+
         runtime.WakeAt(group.WakeAtMs);
         runtime.HasUnpublishedChanges = true;
         if (_effects.Refused is { } refusal)
@@ -377,7 +389,7 @@ internal sealed class GroupMembers(
 
     private void DispatchToAll(GroupEvent input)
     {
-        foreach (CoordinatedGroup group in groups.All.ToArray())
+        foreach (CoordinatedGroup group in groups.Active.ToArray())
         {
             if (runtime.IsServing && group.Machine.MembersCount > 0)
             {

@@ -4,12 +4,11 @@ using LogBroker.Protocol;
 namespace LogBroker.Coordinators;
 
 /// <summary>
-/// Stores, fetches, alters and expires committed offsets, and removes groups that have nothing left. Thread-safe: all work runs on the
-/// partition's loop. An offset takes effect when its record is committed. R- and T-numbers are rules in docs/internals/replication.md and
-/// transactions.md.
+/// Stores, fetches, alters and deletes committed offsets. Thread-safe: all work runs on the partition's loop. An offset takes effect when
+/// its record is committed. R- and T-numbers are rules in docs/internals/replication.md and transactions.md.
 /// </summary>
 internal sealed class GroupOffsets(
-    LocalNode self, GroupSettings settings, ClusterMetrics metrics, CoordinatorRuntime runtime, ServedGroups groups, OffsetWriter writer,
+    LocalNode self, ClusterMetrics metrics, CoordinatorRuntime runtime, ServedGroups groups, OffsetWriter writer,
     GroupTransactions transactions)
 {
     private const int StableWaitMs = 1_000;
@@ -38,11 +37,12 @@ internal sealed class GroupOffsets(
         void Respond(BrokerError? error) => response(CoordinatorErrors.OfCommit(error));
         WhenAdmitted(commit.Group, commit.Transaction, Respond, admission =>
         {
+            IEnumerable<PartitionId> partitions = ValidPartitionsOf(commit.Offsets, topics, errors);
             KafkaError refused = groups.Find(commit.Group) switch
             {
                 null => commit.Generation < 0 ? KafkaError.None : KafkaError.GroupIdNotFound,
-                var group when admission is null => group.ValidateCommit(commit, self.MonotonicMs),
-                var group => group.ValidateTransactionalCommit(commit, self.MonotonicMs),
+                var group when admission is null => group.ValidateCommit(commit, partitions, self.MonotonicMs),
+                var group => group.ValidateTransactionalCommit(commit, partitions, self.MonotonicMs),
             };
             if (refused != KafkaError.None || errors.All(e => e is not null))
             {
@@ -55,8 +55,27 @@ internal sealed class GroupOffsets(
     }
 
     /// <summary>Fetches committed offsets. Thread-safe; responds on the partition's loop.</summary>
-    public void Fetch(OffsetFetch fetch, Action<Result<StoredOffset[]>> response) =>
-        runtime.Post(() => FetchNow(fetch, self.MonotonicMs + StableWaitMs, response));
+    public void Fetch(OffsetFetch fetch, Action<Result<StoredOffset[]>> response) => runtime.Post(() =>
+    {
+        long deadlineMs = self.MonotonicMs + StableWaitMs;
+        if (!MayNameAddedPartition(fetch))
+        {
+            FetchNow(fetch, deadlineMs, response);
+            return;
+        }
+
+        groups.CatchUp(error => runtime.Post(() =>
+        {
+            if (error is null)
+            {
+                FetchNow(fetch, deadlineMs, response);
+            }
+            else
+            {
+                response(runtime.Redirect(fetch.Group));
+            }
+        }));
+    });
 
     /// <summary>Sets or deletes offsets of an empty group, and responds after the commit. Thread-safe.</summary>
     public void Alter(
@@ -130,15 +149,6 @@ internal sealed class GroupOffsets(
         writer.Write(group, tombstones, e => response((CoordinatorErrors.Of(e), e is null ? codes : [])));
     });
 
-    /// <summary>Deletes expired offsets, and groups that have nothing left. Thread-safe.</summary>
-    public void Expire() => runtime.Post(() =>
-    {
-        if (runtime.IsServing)
-        {
-            DeleteOffsets(isExpiry: true);
-        }
-    });
-
     /// <summary>
     /// Runs a commit on the partition's loop. A transactional commit first waits until the transaction coordinator permits the write, so
     /// that the group member is validated after that wait (T23).
@@ -159,6 +169,11 @@ internal sealed class GroupOffsets(
                 commit(null);
             }
         });
+
+    private static IEnumerable<PartitionId> ValidPartitionsOf(
+        IReadOnlyList<OffsetToStore> offsets, TopicId[] topics, BrokerError?[] errors) =>
+        Enumerable.Range(0, errors.Length).Where(i => errors[i] is null)
+            .Select(i => new PartitionId(topics[i], offsets[i].Partition.Partition));
 
     private List<(TopicPartition, CommittedEntry?)> EntriesOf(IReadOnlyList<OffsetToStore> offsets, TopicId[] topics, BrokerError?[] errors)
     {
@@ -189,6 +204,10 @@ internal sealed class GroupOffsets(
 
         metrics.OffsetCommits.Add(entries.Count);
     }
+
+    /// <summary>A client may learn of added partitions before this node does, and would then miss their starts.</summary>
+    private bool MayNameAddedPartition(OffsetFetch fetch) => groups.Find(fetch.Group) is not null
+        && fetch.Partitions?.Any(p => p.Partition >= groups.Topics.Find(p.Topic)?.PartitionCount) == true;
 
     private void FetchNow(OffsetFetch fetch, long deadlineMs, Action<Result<StoredOffset[]>> response)
     {
@@ -247,39 +266,8 @@ internal sealed class GroupOffsets(
         }
         else
         {
-            Remove(group, response);
+            writer.RemoveGroup(group, response);
         }
-    }
-
-    /// <summary>
-    /// Deletes all records of a group that has no pending changes. New requests see it as gone immediately, and their records are written
-    /// after the tombstones.
-    /// </summary>
-    private void Remove(CoordinatedGroup group, Action<BrokerError?>? response)
-    {
-        RecordToWrite[] records =
-        [
-            .. group.Offsets.Keys.Select(p => new RecordToWrite(OffsetRecord.Key(group.Id, p), null)),
-            .. group.PendingOffsets.All.Select(offset => offset.Tombstone(group.Id)),
-            .. group.Tombstones(),
-        ];
-        var change = new CoordinatorWrite(group, records)
-        {
-            Callback = response,
-            DeadlineMs = response is null ? long.MaxValue : self.MonotonicMs + settings.CommitMsMax,
-        };
-        if (records.Length == 0)
-        {
-            change.Complete(null);
-        }
-        else if (runtime.Writer.Write(change) is { } error)
-        {
-            change.Complete(error);
-            return;
-        }
-
-        groups.Remove(group);
-        runtime.HasUnpublishedChanges = true;
     }
 
     /// <summary>Returns an error for the whole commit, or null. Partitions that the member does not own get their own errors.</summary>
@@ -296,7 +284,8 @@ internal sealed class GroupOffsets(
             return commit.Member.Length == 0 ? group.RequireEmpty() : GroupErrors.UnknownMember(commit.Group, commit.Member);
         }
 
-        if (group.Machine.ValidateCommit(commit.Member, commit.MemberEpoch) is { } refused)
+        if (!group.Machine.HasHeldSince(commit.Member, commit.MemberEpoch, ValidPartitionsOf(commit.Offsets, topics, errors))
+            && group.Machine.ValidateCommit(commit.Member, commit.MemberEpoch) is { } refused)
         {
             return refused;
         }
@@ -324,55 +313,5 @@ internal sealed class GroupOffsets(
         CommittedEntry valid = entry.AfterRecoveries(groups.TopicOf(entry.Topic), partition.Partition);
         var stored = new StoredOffset(partition, valid.Offset, valid.LeaderEpoch, valid.Metadata, valid.CommittedAtMs);
         return valid.Offset == entry.Offset ? stored : stored with { LostOffset = entry.Offset };
-    }
-
-    /// <summary>
-    /// Deletes the offsets of deleted topics. On expiry, also deletes old offsets of empty groups (aged from when the last member left) and
-    /// of unsubscribed topics (aged from the commit), and removes groups that have nothing left. An offset that an uncommitted write or
-    /// an open transaction may replace does not expire.
-    /// </summary>
-    public void DeleteOffsets(bool isExpiry)
-    {
-        long beforeMs = isExpiry ? self.DeletionClockMs - self.Defaults.OffsetsRetentionMs : long.MinValue;
-        foreach (CoordinatedGroup group in runtime.IsServing ? groups.All.ToArray() : [])
-        {
-            bool isEmpty = group.MembersCount == 0;
-            Func<string, bool> isSubscribedTo = group.Subscriptions();
-            var tombstones = new List<(TopicPartition Partition, CommittedEntry? Entry)>();
-            foreach ((TopicPartition partition, CommittedEntry entry) in group.Offsets)
-            {
-                long unusedSinceMs = entry.CommittedAtMs;
-                if (isEmpty)
-                {
-                    unusedSinceMs = Math.Max(group.EmptySinceMs, entry.CommittedAtMs);
-                }
-                else if (isSubscribedTo(partition.Topic))
-                {
-                    unusedSinceMs = long.MaxValue;
-                }
-
-                bool isDue = groups.IsDeleted(entry.Topic) || (isExpiry && unusedSinceMs <= beforeMs);
-                if (isDue && !(isExpiry && group.PendingOffsets.Of(partition).Count > 0))
-                {
-                    tombstones.Add((partition, null));
-                }
-            }
-
-            if (tombstones.Count > 0 && group.Pending.Count > 0)
-            {
-                IReadOnlySet<byte[]> beingWritten = group.PendingKeys();
-                tombstones.RemoveAll(tombstone => beingWritten.Contains(OffsetRecord.Key(group.Id, tombstone.Partition)));
-            }
-
-            bool isUnused = isEmpty && group.Pending.Count == 0 && group.PendingOffsets.IsEmpty;
-            if (isExpiry && isUnused && tombstones.Count == group.Offsets.Count && group.EmptySinceMs <= beforeMs)
-            {
-                Remove(group, response: null);
-            }
-            else if (tombstones.Count > 0)
-            {
-                writer.Write(group, tombstones, response: null);
-            }
-        }
     }
 }

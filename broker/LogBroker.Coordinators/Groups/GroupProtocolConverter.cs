@@ -5,7 +5,7 @@ namespace LogBroker.Coordinators;
 
 /// <summary>
 /// Converts groups between the classic and the consumer protocol. One batch deletes the old records and writes the new ones. The generation
-/// or epoch keeps counting up, so no number is reused. Used only from the partition's loop.
+/// or epoch keeps counting up, so no member gets a number twice. Used only from the partition's loop.
 /// </summary>
 internal sealed class GroupProtocolConverter(LocalNode self, CoordinatorRuntime runtime, ServedGroups groups)
 {
@@ -29,12 +29,42 @@ internal sealed class GroupProtocolConverter(LocalNode self, CoordinatorRuntime 
         group.Classic = new ClassicGroupMachine(group.Id, groups.Limits, record);
     }
 
+    /// <summary>Hands a group that has only classic members back to their own assignor. Returns false if it is unchanged.</summary>
+    public bool TryReturnToClassic(CoordinatedGroup group)
+    {
+        if (!group.Machine.CanBecomeClassic || ClassicRecordOf(group.Machine) is not { } record
+            || Write(group, [new RecordToWrite(ClassicRecord.Key(group.Id), ClassicRecord.Value(record))]) is not null)
+        {
+            return false;
+        }
+
+        group.ClassicRecord = record;
+        group.Classic = new ClassicGroupMachine(group.Id, groups.Limits, record);
+        group.Machine = new GroupMachine(group.Id, groups.Limits, []);
+
+        // The messages of earlier changes still need their streams.
+        long[] streams = [.. group.Streams.Keys];
+        group.AfterCommit(() =>
+        {
+            foreach (long stream in streams)
+            {
+                group.Streams.Remove(stream);
+            }
+        });
+        return true;
+    }
+
     /// <summary>Converts a classic group and its members to the consumer protocol. On error, the group is unchanged.</summary>
     public BrokerError? BecomeConsumer(CoordinatedGroup group)
     {
         if (group.Classic is not { } classic)
         {
             return null;
+        }
+
+        if (classic.IrreplaceableAssignor is { } assignor)
+        {
+            return GroupErrors.HasOwnAssignor(group.Id, assignor);
         }
 
         if (classic.MembersCount >= groups.Limits.MembersMax || classic.ToConsumerGroup(groups.Topics) is not { } records)
@@ -51,6 +81,41 @@ internal sealed class GroupProtocolConverter(LocalNode self, CoordinatorRuntime 
         group.ClassicRecord = null;
         group.Machine = new GroupMachine(group.Id, groups.Limits, records);
         return null;
+    }
+
+    /// <summary>The record has no leader, so the group rebalances, also at another coordinator. Null without a common protocol.</summary>
+    private GroupMetadataValue? ClassicRecordOf(GroupMachine machine)
+    {
+        GroupMember[] members = [.. machine.MemberIds.Select(id => machine.Find(id)!)];
+        string? protocol = members[0].Metadata.ClassicProtocols.Select(p => p.Name)
+            .FirstOrDefault(name => members.All(member => member.Metadata.ClassicProtocols.Any(p => p.Name == name)));
+        return protocol is null ? null : new GroupMetadataValue
+        {
+            ProtocolType = ConsumerProtocol.Type,
+            Generation = members[0].Epoch,
+            Protocol = protocol,
+            Leader = null,
+            CurrentStateTimestamp = self.WallClockMs,
+            Members = [.. members.Select(member => ClassicRecordOf(member, protocol))],
+        };
+    }
+
+    private GroupMetadataValue.MemberMetadata ClassicRecordOf(GroupMember member, string protocol)
+    {
+        byte[] subscription = member.Metadata.ClassicProtocols.First(p => p.Name == protocol).Metadata;
+        return new()
+        {
+            MemberId = member.Id,
+            GroupInstanceId = member.IsStatic ? member.Metadata.InstanceId : null,
+            ClientId = member.Metadata.ClientId,
+            ClientHost = member.Metadata.Host,
+            SessionTimeout = member.Metadata.SessionTimeoutMs,
+            RebalanceTimeout = member.Metadata.RebalanceTimeoutMs,
+            Subscription = subscription,
+
+            // With those that it has yet to revoke, so that they stay its own if the group is converted again.
+            Assignment = ConsumerProtocol.Write(member.Assigned.Union(member.PendingRevocation), groups.Topics, subscription),
+        };
     }
 
     private BrokerError? Write(CoordinatedGroup group, RecordToWrite[] records) => runtime.Writer.Write(

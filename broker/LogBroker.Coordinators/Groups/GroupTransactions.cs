@@ -56,7 +56,10 @@ internal sealed class GroupTransactions(
     {
         var producer = new ProducerIdentity(admission.Request.Producer, admission.Name.Epoch);
         PendingOffset[] pending =
-            [.. entries.Select(e => new PendingOffset(e.Partition, producer, group.PendingOffsets.NextOrder(e.Partition), e.Entry!))];
+        [
+            .. entries.Select(e => new PendingOffset(
+                e.Partition, producer, group.PendingOffsets.NextOrder(e.Partition), groups.WithPartitionCount(e.Entry!))),
+        ];
         void Respond(BrokerError? error) => admission.AfterEnlisted(notEnlisted => response(error ?? notEnlisted));
         long position = _lastPosition + 1;
         if (offsets.TryWrite(group, [.. pending.Select(offset => offset.Record(group.Id))], Respond, () => OnCommitted(position)))
@@ -127,7 +130,7 @@ internal sealed class GroupTransactions(
             {
                 offsets.Write(
                     group,
-                    marker.Commits ? [(offset.Partition, offset.Entry)] : [],
+                    marker.Commits ? [(offset.Partition, groups.WithPartitionCount(offset.Entry))] : [],
                     marker.Commits ? [.. group.PendingOffsets.Of(offset.Partition).Where(o => o.Order <= offset.Order)] : [offset],
                     response: null);
             }

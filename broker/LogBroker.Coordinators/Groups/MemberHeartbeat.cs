@@ -39,6 +39,10 @@ public sealed record MemberHeartbeat(string Group, string Member, int MemberEpoc
     /// <summary>All partitions that the member owns.</summary>
     public IReadOnlyList<HeldPartitions>? Held { get; init; }
 
+    /// <summary>Filters an assignment to the topics that the member may see. It runs on the coordinator's loop.</summary>
+    public Func<IReadOnlyList<GroupTopicPartitions>, IReadOnlyList<GroupTopicPartitions>> FilterVisibleTopics { get; init; } =
+        topics => topics;
+
     /// <summary>True if the member may have missed a response, so its assignment is sent even if unchanged.</summary>
     public bool IsFull => RebalanceTimeoutMs is not null && (Topics is not null || TopicRegex is not null) && Held is not null;
 
@@ -50,5 +54,5 @@ public sealed record MemberHeartbeat(string Group, string Member, int MemberEpoc
 /// <summary>A ConsumerGroupHeartbeat response.</summary>
 /// <param name="MemberEpoch">Its epoch from now on.</param>
 /// <param name="HeartbeatIntervalMs">How long to wait until the next request.</param>
-/// <param name="Assignment">The full assignment; null if unchanged.</param>
+/// <param name="Assignment">All that the member may see of its assignment; null if that is unchanged.</param>
 public sealed record MemberHeartbeatResult(int MemberEpoch, int HeartbeatIntervalMs, IReadOnlyList<GroupTopicPartitions>? Assignment);

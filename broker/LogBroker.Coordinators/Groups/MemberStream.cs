@@ -82,7 +82,8 @@ public interface IMembership
     /// <param name="memberEpoch">The epoch of the last assignment that the member has seen.</param>
     /// <param name="seen">That assignment's sequence number on this stream; 0 before the first.</param>
     /// <param name="held">All partitions that the member owns, or null if not reported.</param>
-    void Heartbeat(int memberEpoch, int seen, IReadOnlyList<HeldPartitions>? held);
+    /// <param name="wantsAssignment">True to get the assignment again, because the part that the member may see has changed.</param>
+    void Heartbeat(int memberEpoch, int seen, IReadOnlyList<HeldPartitions>? held, bool wantsAssignment = false);
 
     /// <summary>The stream broke or was closed; the member stays in the group until its session expires.</summary>
     void Close();
@@ -93,7 +94,7 @@ internal sealed class RefusedMembership : IMembership
 {
     public static RefusedMembership Instance { get; } = new();
 
-    public void Heartbeat(int memberEpoch, int seen, IReadOnlyList<HeldPartitions>? held)
+    public void Heartbeat(int memberEpoch, int seen, IReadOnlyList<HeldPartitions>? held, bool wantsAssignment = false)
     {
     }
 
@@ -123,8 +124,8 @@ internal sealed class MemberStream(PartitionReplica replica, GroupMembers member
     /// <summary>True if it can take another assignment. The stream of a classic JoinGroup takes only one.</summary>
     public bool AcceptsMore => LastAssignmentNumber == 0 || sink is not ClassicMemberAdapter.JoinSink;
 
-    public void Heartbeat(int memberEpoch, int seen, IReadOnlyList<HeldPartitions>? held) =>
-        replica.Post(() => members.OnHeartbeat(this, memberEpoch, seen, held));
+    public void Heartbeat(int memberEpoch, int seen, IReadOnlyList<HeldPartitions>? held, bool wantsAssignment = false) =>
+        replica.Post(() => members.OnHeartbeat(this, memberEpoch, seen, held, wantsAssignment));
 
     public void Close() => replica.Post(() =>
     {

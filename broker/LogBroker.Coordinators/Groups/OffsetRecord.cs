@@ -14,8 +14,11 @@ internal sealed record CommittedEntry(long Offset, int LeaderEpoch, string Metad
     /// <summary>Epochs begin at 1. A client sends 0 for an unset field, and consumers that got it back would rewind to offset 0.</summary>
     public int LeaderEpoch { get; init; } = LeaderEpoch > 0 ? LeaderEpoch : -1;
 
-    /// <summary>True if a mirror copied it from another cluster.</summary>
+    /// <summary>True if it is not the group's own: a mirror has copied it, or it is the start of an added partition.</summary>
     public bool IsImported { get; init; }
+
+    /// <summary>The partitions that its topic had when it was stored; 0 if unknown. See <see cref="AddedPartitions"/>.</summary>
+    public int PartitionCount { get; init; }
 
     /// <summary>
     /// If a recovery from a lost majority dropped the records that the offset points to, rewinds it to the first record written after the
@@ -66,6 +69,7 @@ internal static class OffsetRecord
             CommitTimestamp = entry.CommittedAtMs,
             TopicId = entry.Topic.Value,
             IsImported = entry.IsImported,
+            PartitionCount = entry.PartitionCount,
         },
         ValueVersion);
 
@@ -80,6 +84,7 @@ internal static class OffsetRecord
         return new CommittedEntry(value.Offset, value.LeaderEpoch, value.Metadata, value.CommitTimestamp, new TopicId(id))
         {
             IsImported = value.IsImported,
+            PartitionCount = value.PartitionCount,
         };
     }
 }

@@ -21,6 +21,7 @@ internal sealed class OffsetWriter(LocalNode self, GroupSettings settings, Coord
         CoordinatedGroup group, List<(TopicPartition Partition, CommittedEntry? Entry)> entries, PendingOffset[] removed,
         Action<BrokerError?>? response)
     {
+        entries = entries.ConvertAll(e => (e.Partition, WithPartitionCount(e.Entry)));
         RecordToWrite[] records =
         [
             .. entries.Select(e => new RecordToWrite(
@@ -36,6 +37,37 @@ internal sealed class OffsetWriter(LocalNode self, GroupSettings settings, Coord
 
             group.PendingOffsets.UncommittedRemovals += removed.Length;
         }
+    }
+
+    /// <summary>
+    /// Deletes all records of a group that has no pending changes. New requests see it as gone immediately, and their records are written
+    /// after the tombstones.
+    /// </summary>
+    public void RemoveGroup(CoordinatedGroup group, Action<BrokerError?>? response)
+    {
+        RecordToWrite[] records =
+        [
+            .. group.Offsets.Keys.Select(p => new RecordToWrite(OffsetRecord.Key(group.Id, p), null)),
+            .. group.PendingOffsets.All.Select(offset => offset.Tombstone(group.Id)),
+            .. group.Tombstones(),
+        ];
+        var change = new CoordinatorWrite(group, records)
+        {
+            Callback = response,
+            DeadlineMs = response is null ? long.MaxValue : self.MonotonicMs + settings.CommitMsMax,
+        };
+        if (records.Length == 0)
+        {
+            change.Complete(null);
+        }
+        else if (runtime.Writer.Write(change) is { } error)
+        {
+            change.Complete(error);
+            return;
+        }
+
+        groups.Remove(group);
+        runtime.HasUnpublishedChanges = true;
     }
 
     /// <summary>Queues a change of a group. Returns false, and responds, if it is too large.</summary>
@@ -86,6 +118,9 @@ internal sealed class OffsetWriter(LocalNode self, GroupSettings settings, Coord
             fetch.Retry();
         }
     }
+
+    private CommittedEntry? WithPartitionCount(CommittedEntry? entry) =>
+        entry is { PartitionCount: 0 } ? groups.WithPartitionCount(entry) : entry;
 
     private void Apply(CoordinatedGroup group, List<(TopicPartition Partition, CommittedEntry? Entry)> entries, int removed)
     {

@@ -6,6 +6,7 @@ namespace LogBroker.Coordinators;
 internal sealed class ServedGroups(GroupSettings settings, ClusterView cluster, Func<GroupTopics?> topicsNow)
 {
     private readonly Dictionary<string, CoordinatedGroup> _groups = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, CoordinatedGroup> _active = new(StringComparer.Ordinal);
 
     public GroupLimits Limits { get; } = new()
     {
@@ -17,19 +18,31 @@ internal sealed class ServedGroups(GroupSettings settings, ClusterView cluster, 
         InitialDelayMs = settings.InitialRebalanceDelayMs,
     };
 
-    private GroupTopics? _lastTopics;
-
-    /// <summary>True when the topics are known now. From then on <see cref="Topics"/> may be read.</summary>
-    public bool AreTopicsKnown => ReadTopics() is not null;
-
-    /// <summary>The topics that exist. While the node is not ready, as after it was fenced, those that it knew last.</summary>
-    public GroupTopics Topics =>
-        ReadTopics() ?? _lastTopics ?? throw new InvariantViolationException("a coordinator serves before topics are known");
+    /// <summary>The topics as of the last refresh that knew them.</summary>
+    public GroupTopics Topics { get; private set; } = GroupTopics.Empty;
 
     public IReadOnlyCollection<CoordinatedGroup> All => _groups.Values;
 
+    /// <summary>All but the abandoned groups, which have no timers and no metrics.</summary>
+    public IReadOnlyCollection<CoordinatedGroup> Active => _active.Values;
+
+    /// <summary>Updates <see cref="Topics"/>. Returns false, and keeps them, while the node is not ready.</summary>
+    public bool TryRefreshTopics()
+    {
+        GroupTopics? now = topicsNow();
+        Topics = now ?? Topics;
+        return now is not null;
+    }
+
+    /// <summary>See <see cref="ClusterView.CatchUp"/>.</summary>
+    public void CatchUp(Action<BrokerError?> done) => cluster.CatchUp(done);
+
+    public CommittedEntry WithPartitionCount(CommittedEntry entry) =>
+        entry with { PartitionCount = Topics.Find(entry.Topic)?.PartitionCount ?? 0 };
+
     public CoordinatedGroup? Find(string id) => _groups.GetValueOrDefault(id);
 
+    /// <summary>Returns a group that is about to get a member or an offset. An abandoned one becomes active again.</summary>
     public CoordinatedGroup FindOrAdd(string id)
     {
         if (!_groups.TryGetValue(id, out CoordinatedGroup? group))
@@ -38,10 +51,17 @@ internal sealed class ServedGroups(GroupSettings settings, ClusterView cluster, 
             _groups[id] = group;
         }
 
+        _active[id] = group;
         return group;
     }
 
-    public void Remove(CoordinatedGroup group) => _groups.Remove(group.Id);
+    public void MarkAbandoned(CoordinatedGroup group) => _active.Remove(group.Id);
+
+    public void Remove(CoordinatedGroup group)
+    {
+        _groups.Remove(group.Id);
+        _active.Remove(group.Id);
+    }
 
     /// <summary>Removes a placeholder group for which nothing was ever written.</summary>
     public void RemoveIfUnused(CoordinatedGroup group)
@@ -54,18 +74,15 @@ internal sealed class ServedGroups(GroupSettings settings, ClusterView cluster, 
         }
     }
 
-    public void Clear() => _groups.Clear();
+    public void Clear()
+    {
+        _groups.Clear();
+        _active.Clear();
+    }
 
     /// <summary>True if the topic's deletion is committed. A topic that is merely missing may not be known yet.</summary>
     public bool IsDeleted(TopicId topic) => cluster.IsDeleted(topic);
 
     /// <summary>A topic as this node hosts it, or null.</summary>
     public TopicInfo? TopicOf(TopicId topic) => cluster.Hosted.Catalog.Find(topic);
-
-    private GroupTopics? ReadTopics()
-    {
-        GroupTopics? topics = topicsNow();
-        _lastTopics = topics ?? _lastTopics;
-        return topics;
-    }
 }

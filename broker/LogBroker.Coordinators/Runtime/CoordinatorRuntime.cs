@@ -89,7 +89,15 @@ internal sealed class CoordinatorRuntime : IReplicaHook
         LostEnd.Load(_replica.Context.Env.Logs.State, _replica.Id).After(_replica.Log, _replica.Log.Bounds.HighWatermark - 1);
 
     /// <summary>Runs a command on the partition's loop. Thread-safe.</summary>
-    public void Post(Action command) => _replica.Post(command);
+    public void Post(Action command) => _replica.Post(() =>
+    {
+        if (IsServing)
+        {
+            Coordinator.BeforeCommand();
+        }
+
+        command();
+    });
 
     /// <summary>Schedules a timer check no later than this time.</summary>
     public void WakeAt(long atMs) => WakeAtMs = Math.Min(atMs, WakeAtMs);

@@ -23,6 +23,9 @@ internal interface ICoordinator
     /// <summary>Drops the state and fails pending requests, because leadership was lost or the state will be reloaded.</summary>
     void Unload();
 
+    /// <summary>Called before each posted command, while it serves.</summary>
+    void BeforeCommand() { }
+
     /// <summary>Called after a change of the entity was committed and applied.</summary>
     void OnCommitted(CoordinatedEntity entity) { }
 

@@ -26,6 +26,7 @@ internal sealed class ClusterView(NodeDefaults ownDefaults)
     private FrozenDictionary<NodeId, string> _clientAddresses = FrozenDictionary<NodeId, string>.Empty;
     private volatile ImmutableDictionary<TopicId, DeletedTopic> _deletedTopics = [];
     private ForgottenTopics? _forgottenTopics;
+    private Action<Action<BrokerError?>>? _catchUp;
 
     /// <summary>The metadata log; null until the node belongs to a cluster.</summary>
     public MetadataLog? MetadataIfBootstrapped => _metadata;
@@ -156,9 +157,16 @@ internal sealed class ClusterView(NodeDefaults ownDefaults)
     public bool IsDeleted(TopicId topic) => _deletedTopics.ContainsKey(topic)
         || (topic != default && FeaturesInUse.Contains(ClusterFeature.Snapshots) && _forgottenTopics!.Contains(topic));
 
-    /// <summary>Sets how <see cref="IsDeleted"/> waits until this node has the committed metadata. Called before the node starts.</summary>
-    public void CatchUpWith(Action<Action<BrokerError?>> catchUp) => _forgottenTopics =
-        new ForgottenTopics(catchUp, topic => Volatile.Read(ref _toHost) is not { } topics || topics.Find(topic) is not null);
+    /// <summary>Calls back on any thread: with null once this node has all metadata that is committed now, or with an error.</summary>
+    public void CatchUp(Action<BrokerError?> done) => _catchUp!(done);
+
+    /// <summary>Supplies the implementation of <see cref="CatchUp"/>. Called before the node starts.</summary>
+    public void CatchUpWith(Action<Action<BrokerError?>> catchUp)
+    {
+        _catchUp = catchUp;
+        _forgottenTopics =
+            new ForgottenTopics(catchUp, topic => Volatile.Read(ref _toHost) is not { } topics || topics.Find(topic) is not null);
+    }
 
     /// <summary>Finds a partition with a local replica, or returns an error (<see cref="NotReady"/> without metadata).</summary>
     public BrokerError? Find(TopicPartition name, out HostedPartition partition) => Find(Hosted, name, out partition);

@@ -106,20 +106,24 @@ public static class DefaultKeys
                 ? values with { ArchivesNewTopics = isOn }
                 : Invalid(ArchivesNewTopics, text, "true or false"),
             values => values.ArchivesNewTopics ? "true" : "false"),
-        Expiry(OffsetsRetention, "How long committed offsets are kept after their group lost its last member.",
-            values => values.OffsetsRetentionMs, (values, ms) => values with { OffsetsRetentionMs = ms }),
+        Expiry(OffsetsRetention, "How long committed offsets are kept after their group lost its last member; -1 keeps them forever.",
+            values => values.OffsetsRetentionMs, (values, ms) => values with { OffsetsRetentionMs = ms }, allowsUnbounded: true),
         Expiry(TransactionalIdExpiry, "How long a transactional id without transactions is kept.",
             values => values.TransactionalIdExpiryMs, (values, ms) => values with { TransactionalIdExpiryMs = ms }),
     ];
 
     private static DefaultKey Expiry(
-        string name, string documentation, Func<DefaultValues, long> get, Func<DefaultValues, long, DefaultValues> set) => new(
+        string name, string documentation, Func<DefaultValues, long> get, Func<DefaultValues, long, DefaultValues> set,
+        bool allowsUnbounded = false) => new(
         name,
         TopicConfigType.Int64,
         documentation,
-        (values, text) => HumanUnits.TryParseMilliseconds(text, out long ms) && ms is >= ExpiryMsMin and <= ExpiryMsMax
-            ? set(values, ms)
-            : Invalid(name, text, $"a time from {ExpiryMsMin} to {ExpiryMsMax} ms, such as 30d"),
+        (values, text) => text.Trim() switch
+        {
+            "-1" when allowsUnbounded => set(values, -1),
+            _ when HumanUnits.TryParseMilliseconds(text, out long ms) && ms is >= ExpiryMsMin and <= ExpiryMsMax => set(values, ms),
+            _ => Invalid(name, text, $"a time from {ExpiryMsMin} to {ExpiryMsMax} ms, such as 30d{(allowsUnbounded ? ", or -1" : "")}"),
+        },
         values => get(values).ToString(CultureInfo.InvariantCulture));
 
     private static BrokerError Invalid(string name, string text, string expected) =>

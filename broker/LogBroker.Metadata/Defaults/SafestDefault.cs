@@ -42,7 +42,7 @@ internal static class SafestDefault
             "max.compaction.lag.ms" => topic.CompactionLagMsMax,
             "max.message.bytes" => topic.BatchBytesMax,
             "segment.bytes" => topic.SegmentBytesMax,
-            DefaultKeys.OffsetsRetention => values.OffsetsRetentionMs,
+            DefaultKeys.OffsetsRetention => Limit(values.OffsetsRetentionMs),
             DefaultKeys.TransactionalIdExpiry => values.TransactionalIdExpiryMs,
             _ => text == key.BuiltIn ? 1 : 0,
         };

@@ -16,8 +16,8 @@ public sealed record DefaultValues
     /// <summary>True if a new topic gets remote.storage.enable=true where it can have it.</summary>
     public bool ArchivesNewTopics { get; init; }
 
-    /// <summary>How long committed offsets are kept after their group lost its last member.</summary>
-    public long OffsetsRetentionMs { get; init; } = WeekMs;
+    /// <summary>How long committed offsets are kept after their group lost its last member; -1 for ever.</summary>
+    public long OffsetsRetentionMs { get; init; } = -1;
 
     /// <summary>How long a transactional id without transactions is kept.</summary>
     public long TransactionalIdExpiryMs { get; init; } = WeekMs;

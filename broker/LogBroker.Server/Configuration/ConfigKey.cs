@@ -57,6 +57,9 @@ internal sealed record ConfigKey(string Name, ConfigType Type, string Default, s
     /// <summary>True when the empty text is allowed.</summary>
     public bool AllowsEmpty { get; init; }
 
+    /// <summary>True when a length of time may be -1, for no limit.</summary>
+    public bool AllowsUnbounded { get; init; }
+
     /// <summary>The words of a <see cref="ConfigType.Choice"/>.</summary>
     public IReadOnlyList<string> Choices { get; init; } = [];
 
@@ -101,7 +104,7 @@ internal sealed record ConfigKey(string Name, ConfigType Type, string Default, s
         ConfigType.Path => "a path" + (AllowsEmpty ? " or empty" : ""),
         ConfigType.Bytes when TopicKey is not null => "a size",
         ConfigType.Duration when TopicKey is not null => "a length of time",
-        _ => Format(Min) + " to " + (Max == long.MaxValue ? "any" : Format(Max)),
+        _ => Format(Min) + " to " + (Max == long.MaxValue ? "any" : Format(Max)) + (AllowsUnbounded ? ", or -1" : ""),
     };
 
     private string Format(long number) => Type switch

@@ -217,10 +217,10 @@ internal static class ConfigTable
         + "is created, on first use by a group.")
     { Min = 1, Max = Limits.PartitionsPerTopicMax, Sets = (s, n) => s with { Groups = s.Groups with { OffsetsPartitions = (int)n } } };
 
-    public static readonly ConfigKey GroupsOffsetsRetention = new("Groups:OffsetsRetention", ConfigType.Duration, "7d",
+    public static readonly ConfigKey GroupsOffsetsRetention = new("Groups:OffsetsRetention", ConfigType.Duration, "-1",
         "How long committed offsets are kept after their group lost its last member, or after the commit if that is later. In a group "
-        + "with members, only offsets of unsubscribed topics expire.")
-    { Min = 60_000, DefaultKey = DefaultKeys.OffsetsRetention };
+        + "with members, only offsets of unsubscribed topics expire. -1 keeps them forever.")
+    { Min = 60_000, AllowsUnbounded = true, DefaultKey = DefaultKeys.OffsetsRetention };
 
     public static readonly ConfigKey GroupsMaxMembers = new("Groups:MaxMembers", ConfigType.Integer, "5000",
         "The maximum number of members in a group; further members get GROUP_FULL.")

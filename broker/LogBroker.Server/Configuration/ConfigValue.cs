@@ -72,6 +72,9 @@ internal sealed record ConfigValue(ConfigKey Key, string Text, long Number, Conf
                     ? OutOfRange(key, number) : "is not a whole number";
             case ConfigType.Bytes:
                 return HumanUnits.TryParseBytes(text, out number) ? OutOfRange(key, number) : "is not a size such as 512KiB or 1GiB";
+            case ConfigType.Duration when key.AllowsUnbounded && text == "-1":
+                number = -1;
+                return null;
             case ConfigType.Duration:
                 return HumanUnits.TryParseMilliseconds(text, out number)
                     ? OutOfRange(key, number) : "is not a length of time such as 30s or 7d";

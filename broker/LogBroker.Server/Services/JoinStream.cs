@@ -22,6 +22,7 @@ internal sealed class JoinStream(
     private readonly Channel<bool> _pending = Signal();
     private readonly Channel<bool> _responded = Signal();
     private MemberMessage.Assigned? _assignment;
+    private volatile SentAssignment? _sent;
     private int? _heartbeatEpoch;
     private BrokerError? _error;
     private bool _hasEnded;
@@ -113,7 +114,8 @@ internal sealed class JoinStream(
                     return;
                 }
 
-                membership.Heartbeat(heartbeat.MemberEpoch, heartbeat.Seen, heartbeat.HasHeld ? held.Value : null);
+                bool hasOtherView = _sent is { } sent && !FilterVisibleTopics(sent.All).SequenceEqual(sent.Visible);
+                membership.Heartbeat(heartbeat.MemberEpoch, heartbeat.Seen, heartbeat.HasHeld ? held.Value : null, hasOtherView);
                 await _responded.Reader.ReadAsync(cancellationToken);
             }
 
@@ -152,7 +154,8 @@ internal sealed class JoinStream(
 
             if (assignment is not null)
             {
-                Wire.JoinResponse message = GroupMessages.ToMessage(assignment with { Topics = FilterVisibleTopics(assignment.Topics) });
+                _sent = new SentAssignment(assignment.Topics, FilterVisibleTopics(assignment.Topics));
+                Wire.JoinResponse message = GroupMessages.ToMessage(assignment with { Topics = _sent.Visible });
                 message.Assignment.HasFilter = HasFilter;
                 await responses.WriteAsync(message);
             }
@@ -176,4 +179,6 @@ internal sealed class JoinStream(
             return;
         }
     }
+
+    private sealed record SentAssignment(IReadOnlyList<GroupTopicPartitions> All, IReadOnlyList<GroupTopicPartitions> Visible);
 }

@@ -31,7 +31,7 @@ internal static class DueDeletions
                 "transactional.id.expiration.ms" => "the transactional ids that have been idle",
                 _ => null,
             };
-            if (what is not null && Number(after.Value) < Number(before.Value))
+            if (what is not null && after.Value != "-1" && (before.Value == "-1" || Number(after.Value) < Number(before.Value)))
             {
                 lines.Add($"{what} for {HumanUnits.OfMilliseconds(Number(after.Value))}");
             }

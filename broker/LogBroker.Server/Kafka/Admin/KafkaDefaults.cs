@@ -133,7 +133,7 @@ internal static class KafkaDefaults
         new(NameOf(key.Name), key.TopicKey is null && key.Type == TopicConfigType.Int64 ? TopicConfigType.Int32 : key.Type,
             key.Documentation, IsReadOnly: false, synonyms);
 
-    /// <summary>Kafka has both expiries as 32-bit numbers.</summary>
+    /// <summary>Kafka has both expiries as 32-bit numbers, whose largest stands for no limit.</summary>
     private static string ToKafka(DefaultKey key, string value)
     {
         long unit = key.Name switch
@@ -142,15 +142,20 @@ internal static class KafkaDefaults
             DefaultKeys.TransactionalIdExpiry => 1,
             _ => 0,
         };
-        return unit == 0
-            ? value
-            : Math.Min(long.Parse(value, CultureInfo.InvariantCulture) / unit, int.MaxValue).ToString(CultureInfo.InvariantCulture);
+        if (unit == 0)
+        {
+            return value;
+        }
+
+        long ms = long.Parse(value, CultureInfo.InvariantCulture);
+        return (ms < 0 ? int.MaxValue : Math.Min(ms / unit, int.MaxValue)).ToString(CultureInfo.InvariantCulture);
     }
 
     /// <summary>To Kafka every negative log.retention.ms means forever.</summary>
     private static string FromKafka(DefaultKey key, string value) =>
         (key.Name, long.TryParse(value, CultureInfo.InvariantCulture, out long number)) switch
         {
+            (DefaultKeys.OffsetsRetention, true) when number == int.MaxValue => "-1",
             (DefaultKeys.OffsetsRetention, true) => $"{value.Trim()}m",
             ("retention.ms", true) when number < 0 => "-1",
             _ => value,

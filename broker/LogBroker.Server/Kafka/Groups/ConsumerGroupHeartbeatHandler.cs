@@ -74,6 +74,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
             Assignor = request.ServerAssignor,
             RebalanceTimeoutMs = request.RebalanceTimeoutMs < 0 ? null : request.RebalanceTimeoutMs,
             Config = ConsumerGroupConfig.Of(broker.Queues.Find(request.GroupId)?.Overrides),
+            FilterVisibleTopics = call.Caller.Visible,
             Held = request.TopicPartitions is null
                 ? null
                 : [.. request.TopicPartitions.Select(t => new HeldPartitions("", new TopicId(t.TopicId), t.Partitions))],
@@ -93,7 +94,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
             HeartbeatIntervalMs = response.Value.HeartbeatIntervalMs,
             Assignment = response.Value.Assignment is not { } topics ? null : new()
             {
-                TopicPartitions = [.. call.Caller.Visible(topics).Select(t => new ConsumerGroupHeartbeatResponse.AssignedTopic
+                TopicPartitions = [.. topics.Select(t => new ConsumerGroupHeartbeatResponse.AssignedTopic
                 {
                     TopicId = t.Id.Value,
                     Partitions = [.. t.Partitions],

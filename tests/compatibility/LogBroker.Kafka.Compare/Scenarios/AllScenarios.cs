@@ -38,6 +38,8 @@ internal static class AllScenarios
         new("unusual-commits", UnusualGroupScenarios.CommitsAsync) { Levels = Once },
         new("unusual-members", UnusualGroupScenarios.MembersAsync) { Levels = Once },
         new("both-protocols", ConsumerGroupScenarios.BothProtocolsAsync),
+        new("older-epochs", ChangingGroupScenarios.OlderEpochsAsync) { Levels = Once },
+        new("conversions", ChangingGroupScenarios.ConversionsAsync) { Levels = Once },
         new("transactional-ids", TransactionScenarios.InitAsync),
         new("transactions", TransactionScenarios.WriteAsync),
         new("transactional-offsets", TransactionScenarios.OffsetsAsync),

@@ -22,6 +22,9 @@ internal sealed class ClassicMember(Scenario scenario, string group, string conn
 
     public int SessionTimeoutMs { get; init; } = SessionMs;
 
+    /// <summary>What a consumer sends when it joins.</summary>
+    private byte[] Subscription => Bytes(new ConsumerProtocolSubscription { Topics = [topic] });
+
     /// <summary>Joins the group. If the broker first assigns a member id, joins again with that id, as clients do.</summary>
     public async Task<JoinGroupResponse> JoinAsync(string what)
     {
@@ -51,13 +54,27 @@ internal sealed class ClassicMember(Scenario scenario, string group, string conn
             SessionTimeoutMs = SessionTimeoutMs,
             RebalanceTimeoutMs = SessionMs,
             ProtocolType = ProtocolType,
-            Protocols = Protocol.Length == 0 ? [] : [new() { Name = Protocol, Metadata = Subscription(topic) }],
+            Protocols = Protocol.Length == 0 ? [] : [new() { Name = Protocol, Metadata = Subscription }],
             Reason = "",
         },
         on: connection);
 
     /// <summary>Sends SyncGroup. The group's leader includes the assignments of all members.</summary>
     public Task<SyncGroupResponse> SyncAsync(string what, params (ClassicMember Member, string Assignment)[] assignments) =>
+        SyncAsync(what, assignments.Select(a => (a.Member, Encoding.UTF8.GetBytes(a.Assignment))));
+
+    /// <summary>Sends SyncGroup as the only member, with an assignment that a broker can read.</summary>
+    public Task<SyncGroupResponse> TakeAsync(string what, int[] partitions, byte[]? userData = null)
+    {
+        var assignment = new ConsumerProtocolAssignment
+        {
+            AssignedPartitions = [new() { Topic = topic, Partitions = partitions }],
+            UserData = userData,
+        };
+        return SyncAsync(what, [(this, Bytes(assignment))]);
+    }
+
+    private Task<SyncGroupResponse> SyncAsync(string what, IEnumerable<(ClassicMember Member, byte[] Assignment)> assignments) =>
         scenario.CallAsync<SyncGroupResponse>(
             what,
             new SyncGroupRequest
@@ -73,7 +90,7 @@ internal sealed class ClassicMember(Scenario scenario, string group, string conn
                     .. assignments.Select(a => new SyncGroupRequest.SyncGroupRequestAssignment
                     {
                         MemberId = a.Member.Id,
-                        Assignment = Encoding.UTF8.GetBytes(a.Assignment),
+                        Assignment = a.Assignment,
                     }),
                 ],
             },
@@ -91,14 +108,13 @@ internal sealed class ClassicMember(Scenario scenario, string group, string conn
         new LeaveGroupRequest { GroupId = group, MemberId = Id, Members = [new() { MemberId = Id, GroupInstanceId = InstanceId }] },
         on: connection);
 
-    /// <summary>The subscription that a consumer sends when it joins.</summary>
-    private static byte[] Subscription(string topic)
+    private static byte[] Bytes(IKafkaMessage message)
     {
         const short Version = 1;
         var bytes = new ArrayBufferWriter<byte>();
         var writer = new KafkaWriter(bytes);
         writer.Int16(Version);
-        new ConsumerProtocolSubscription { Topics = [topic] }.Write(ref writer, Version);
+        message.Write(ref writer, Version);
         return bytes.WrittenSpan.ToArray();
     }
 }

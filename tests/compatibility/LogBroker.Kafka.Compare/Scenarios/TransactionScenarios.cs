@@ -174,7 +174,7 @@ internal static class TransactionScenarios
         await producer.EndAsync("its producer commits", commits: true);
     }
 
-    private static async Task<TransactionalProducer> ProducerAsync(Scenario scenario)
+    public static async Task<TransactionalProducer> ProducerAsync(Scenario scenario)
     {
         var producer = new TransactionalProducer(scenario, scenario.Name("payments"));
         await FindAsync(scenario, producer.Id, keyType: 1);

@@ -169,7 +169,7 @@ internal sealed class AgeingCluster : IDisposable
             MetadataSnapshotBytes = 2_048,
             ProducerExpiryMs = 3_000,
             Groups = usual.Groups with { OffsetsCheckMs = CheckMs, SessionTimeoutMsDefault = 1_000, InitialRebalanceDelayMs = 0 },
-            Defaults = usual.Defaults with { TransactionalIdExpiryMs = 3_000 },
+            Defaults = usual.Defaults with { TransactionalIdExpiryMs = 3_000, OffsetsRetentionMs = 7 * TimeSpan.MillisecondsPerDay },
             Queues = new QueueSettings { Partitions = 2, SegmentBytes = 2 << 20 },
             Archive = new ArchiveSettings
             {

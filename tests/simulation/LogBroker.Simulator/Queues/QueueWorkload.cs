@@ -28,6 +28,7 @@ internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
     public void Begin()
     {
         var config = new Dictionary<string, string> { ["retention.queues"] = "wait", ["retention.bytes"] = "1", ["segment.ms"] = "1000" };
+        config["message.timestamp.after.max.ms"] = "9223372036854775807"; // jobs have the true time, and a leader's clock may be behind
         config = clients.Swarm.Archive is not { ArchivesTopics: true } ? config : new([.. config, .. ArchiveMix.Enabling()]);
         Retry(broker => broker.CreateTopic(new CreateTopicCommand(Jobs.Topic, 1, 0, config, Jobs.Topic, false), CancellationToken.None));
         var change = new QueueChange(QueueMix.Queue, QueueChangeMode.CreateOrUpdate)

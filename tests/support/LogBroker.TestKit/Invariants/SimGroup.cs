@@ -4,9 +4,8 @@ namespace LogBroker.TestKit;
 
 /// <summary>The known state when a commit or query was sent. Its response is checked against this.</summary>
 /// <param name="OtherEpoch">The greatest epoch in which another member had been given the partition.</param>
-/// <param name="OwnEpoch">The greatest epoch that the member had received.</param>
 /// <param name="HasLeft">True when the member had left and received the confirmation.</param>
-internal readonly record struct SimCommitView(int OtherEpoch, int OwnEpoch, bool HasLeft);
+internal readonly record struct SimCommitView(int OtherEpoch, bool HasLeft);
 
 /// <summary>
 /// The model of one consumer group, across all coordinators. A member owns a partition from when a coordinator sends the assignment until
@@ -98,7 +97,6 @@ internal sealed class SimGroup(SimCluster cluster, string name)
     public void OnAssigned(NodeId by, string member, int epoch, IReadOnlyCollection<TopicPartition> assigned)
     {
         SimMember known = Member(member);
-        known.Epoch = Math.Max(known.Epoch, epoch);
         bool isCoordinator = IsCoordinator(by);
         WriteLine($"is told {epoch} by {by}{(isCoordinator ? "" : ", which was replaced")}", member, assigned);
         foreach (TopicPartition partition in assigned)
@@ -113,6 +111,7 @@ internal sealed class SimGroup(SimCluster cluster, string name)
             SimGroupOffset offset = Of(partition);
             Moves += offset.Given.Epoch > 0 && offset.Given.Member != member ? 1 : 0;
             offset.Given = epoch > offset.Given.Epoch ? (member, epoch) : offset.Given;
+            offset.Owners[member] = Math.Max(epoch, offset.Owners.GetValueOrDefault(member));
             if (isCoordinator)
             {
                 RequireFree(partition, member, epoch);
@@ -130,19 +129,19 @@ internal sealed class SimGroup(SimCluster cluster, string name)
     {
         SimGroupOffset known = Of(partition);
         known.Begun.Add(offset);
-        SimMember owner = Member(member);
-        return new SimCommitView(known.Given.Member == member ? 0 : known.Given.Epoch, owner.Epoch, owner.HasLeft);
+        int otherEpoch = known.Owners.Where(owner => owner.Key != member).Select(owner => owner.Value).DefaultIfEmpty().Max();
+        return new SimCommitView(otherEpoch, Member(member).HasLeft);
     }
 
     /// <summary>A commit was acknowledged.</summary>
     public void Committed(string member, int epoch, TopicPartition partition, long offset, SimCommitView view)
     {
         Commits++;
-        if (view.OtherEpoch > epoch || view.OwnEpoch > epoch || view.HasLeft)
+        if (view.OtherEpoch > epoch || view.HasLeft)
         {
             throw new SimViolation(
                 "OldEpochsDoNotCommit",
-                $"group {name}: {member} committed {partition} at {offset} in epoch {epoch} and was before in {view.OwnEpoch}"
+                $"group {name}: {member} committed {partition} at {offset} in epoch {epoch}"
                 + $"{(view.HasLeft ? ", had left" : "")}; another one was given it in epoch {view.OtherEpoch}");
         }
 
@@ -217,8 +216,6 @@ internal sealed class SimGroup(SimCluster cluster, string name)
         private IReadOnlyCollection<TopicPartition> _claimed = []; // on a stream that has had no assignment yet
         private bool _isGone;
 
-        public int Epoch { get; set; }
-
         public long RenewedTicks { get; set; }
 
         /// <summary>The time of its last request that did not require a rejoin.</summary>
@@ -282,6 +279,9 @@ internal sealed class SimGroupOffset(string group, TopicPartition partition)
 {
     /// <summary>The member that was assigned it in the highest epoch.</summary>
     public (string Member, int Epoch) Given { get; set; } = ("", 0);
+
+    /// <summary>The highest epoch in which each member was assigned it.</summary>
+    public Dictionary<string, int> Owners { get; } = [];
 
     /// <summary>Offsets of commits that were sent.</summary>
     public HashSet<long> Begun { get; } = [];

@@ -12,6 +12,12 @@ internal sealed class ClassicClient(IGroups groups, string group, string clientI
 
     public int Generation { get; private set; } = -1;
 
+    /// <summary>The name of its assignor.</summary>
+    public string Protocol { get; init; } = "range";
+
+    /// <summary>What it sends members with their partitions, when it leads the group.</summary>
+    public byte[]? UserData { get; init; }
+
     /// <summary>The assigned partitions, in order.</summary>
     public int[] Holds { get; private set; } = [];
 
@@ -56,7 +62,7 @@ internal sealed class ClassicClient(IGroups groups, string group, string clientI
     }
 
     private ClassicJoin JoinRequest() => new(
-        group, Identity, clientId, "/127.0.0.1", 6_000, 20_000, "consumer", [new ClassicProtocol("range", ClassicScript.Wants(topic))])
+        group, Identity, clientId, "/127.0.0.1", 6_000, 20_000, "consumer", [new ClassicProtocol(Protocol, ClassicScript.Wants(topic))])
     {
         RequiresMemberId = true,
     };
@@ -72,6 +78,7 @@ internal sealed class ClassicClient(IGroups groups, string group, string clientI
                     Partitions = [.. Enumerable.Range(0, partitions).Where(p => p % of == member)],
                 },
             ],
+            UserData = UserData,
         },
         version: 1);
 }

@@ -32,24 +32,72 @@ public sealed class MixedGroupTests
             broker.Pump();
             broker.Time.Advance(TimeSpan.FromMilliseconds(50));
             broker.Pump();
+            var rejoins = new List<Task<KafkaError>>(); // in a classic group, each waits for the others
             foreach (ClassicClient client in classic)
             {
                 KafkaError heard = await ClassicTester.Run(broker, client.Beat());
                 if (heard == KafkaError.RebalanceInProgress)
                 {
-                    joins++;
-                    Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, client.Join(4)));
+                    rejoins.Add(client.Join(4));
                 }
                 else
                 {
                     Assert.Equal(KafkaError.None, heard);
                 }
             }
+
+            joins += rejoins.Count;
+            foreach (Task<KafkaError> rejoin in rejoins)
+            {
+                Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, rejoin));
+            }
         }
 
         string[] held = [.. classic.SelectMany(c => c.Holds.Select(p => $"t/{p}")), .. others.SelectMany(m => m.Inbox.Holds.Split(' '))];
         Assert.Equal(["t/0", "t/1", "t/2", "t/3"], held.Order(StringComparer.Ordinal));
         return joins;
+    }
+
+    private static async Task<GroupDescription> Describe(TestBroker broker) =>
+        (await broker.Broker.Groups.Describe(Group, CancellationToken.None)).Value.Group;
+
+    [Theory]
+    [InlineData("range", GroupAssignors.Range, false)]
+    [InlineData("cooperative-sticky", GroupAssignors.Uniform, false)]
+    [InlineData("range", GroupAssignors.Range, true)]
+    public async Task AVisitOfAnotherMemberKeepsTheAssignorAndEndsInAClassicGroup(string protocol, string assignor, bool restarts)
+    {
+        await using TestBroker broker = await ClassicTester.Open(Group);
+        var a = new ClassicClient(broker.Broker.Groups, Group, "a") { Protocol = protocol, UserData = [1] };
+        Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, a.Join(4)));
+        TestMember visitor = JoinOther(broker, "visitor");
+        await Settle(broker, [a], visitor);
+        Assert.Equal(assignor, (await Describe(broker)).Assignor);
+
+        Assert.Null(await visitor.Leave());
+        broker.Time.Advance(TimeSpan.FromMilliseconds(50));
+        broker.Pump();
+        if (restarts)
+        {
+            await broker.Restart();
+            broker.Pump();
+            a.ConnectTo(broker.Broker.Groups);
+        }
+
+        Assert.Equal(GroupKind.Classic, (await Describe(broker)).Kafka.Kind);
+        Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, a.Commit(a.Holds[0], 1)));
+        Assert.Equal(1, await Settle(broker, [a]));
+    }
+
+    [Fact]
+    public async Task AGroupWhoseOwnAssignorSendsDataIsNotConverted()
+    {
+        await using TestBroker broker = await ClassicTester.Open(Group);
+        var a = new ClassicClient(broker.Broker.Groups, Group, "a") { Protocol = "stream", UserData = [1] };
+        Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, a.Join(4)));
+        TestMember b = JoinOther(broker, "b");
+        Assert.Contains("their own assignor \"stream\"", b.Inbox.Error!.Message, StringComparison.Ordinal);
+        Assert.Equal(0, await Settle(broker, [a]));
     }
 
     [Fact]
@@ -66,7 +114,7 @@ public sealed class MixedGroupTests
         Assert.Equal((2, true), (a.Holds.Length, a.Generation > generation));
         Assert.Equal(KafkaError.IllegalGeneration, await ClassicTester.Run(broker, a.Commit(3, 9, generation)));
         Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, a.Commit(a.Holds[0], 9)));
-        GroupDescription described = (await broker.Broker.Groups.Describe(Group, CancellationToken.None)).Value.Group;
+        GroupDescription described = await Describe(broker);
         Assert.Equal(GroupKind.Consumer, described.Kafka.Kind);
         Assert.Equal([MemberProtocol.LogBroker, MemberProtocol.Classic], described.Members.Select(m => m.Metadata.Protocol).Order());
         Assert.Equal(0, await Settle(broker, [a], b));

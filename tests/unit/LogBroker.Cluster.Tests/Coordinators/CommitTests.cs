@@ -259,10 +259,10 @@ public sealed class CommitTests
         Pass(broker, TimeSpan.FromMinutes(2));
 
         int partition = CoordinatorKeys.PartitionOf(Group, 2);
-        GroupOffsets offsets = broker.Broker.Coordinators.Single(c => c.Runtime.Replica.Name.Partition == partition).Offsets;
+        GroupCoordinator coordinator = broker.Broker.Coordinators.Single(c => c.Runtime.Replica.Name.Partition == partition);
         var commit = new OffsetCommit(Group, "", 0, [new OffsetToStore(new TopicPartition("t", 1), 7, -1, "")]);
-        offsets.Commit(commit, [broker.Broker.Topics.Find("t")!.Id], [null], Assert.Null);
-        offsets.Expire();
+        coordinator.Offsets.Commit(commit, [broker.Broker.Topics.Find("t")!.Id], [null], Assert.Null);
+        coordinator.Expiry.RequestCheck();
         broker.Pump();
 
         Assert.Equal(-1, await groups.Committed(Group, "t", 0));

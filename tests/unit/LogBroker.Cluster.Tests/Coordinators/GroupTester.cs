@@ -88,6 +88,8 @@ internal sealed class TestMember(IGroups groups, string group, string id, int se
     /// <summary>Sends a heartbeat that acknowledges the last assignment.</summary>
     public void Acknowledge() => _membership!.Heartbeat(Epoch, Inbox.Last?.Number ?? 0, Held());
 
+    public void AskForAssignment() => _membership!.Heartbeat(Epoch, Inbox.Last?.Number ?? 0, null, wantsAssignment: true);
+
     public void Break() => _membership!.Close();
 
     public ValueTask<BrokerError?> Leave() => groups.Leave(group, id, Epoch, false, CancellationToken.None);

@@ -90,6 +90,20 @@ public sealed class HeartbeatTests
         broker.Pump();
     }
 
+    [Fact]
+    public async Task AnAssignmentIsSentAgainWhenItsVisiblePartChanges()
+    {
+        await using TestBroker broker = await Open();
+        var a = new HeartbeatMember(broker, "a");
+        MemberHeartbeat Denied(MemberHeartbeat heartbeat) => heartbeat with { FilterVisibleTopics = _ => [] };
+        a.Send(Denied(a.Full("t")));
+        Assert.Empty(a.Held);
+        Assert.False(a.Send(Denied(new MemberHeartbeat(Group, "a", a.Epoch))).WasAssigned);
+        Assert.Equal(4, Assert.Single(a.Beat().Held).Partitions.Count);
+        Assert.False(a.Beat().WasAssigned);
+        Assert.Empty(a.Send(Denied(new MemberHeartbeat(Group, "a", a.Epoch))).Held);
+    }
+
     /// <summary>Sends heartbeats for all members until no assignment changes.</summary>
     private static void Settle(TestBroker broker, params HeartbeatMember[] members)
     {

@@ -188,7 +188,7 @@ public sealed class MemberTests
     }
 
     [Fact]
-    public async Task CommitOfAnOldEpochStoresNothing()
+    public async Task CommitOfAnOldEpochCountsOnlyForAPartitionHeldSinceThen()
     {
         await using TestBroker broker = await Open();
         TestMember a = Join(broker, "a");
@@ -196,14 +196,34 @@ public sealed class MemberTests
         TestMember b = Join(broker, "b");
         Settle(broker, a, b);
         Assert.True(a.Epoch > old);
-        int partition = Partition(a);
-        Assert.Equal(ErrorCode.StaleMemberEpoch, (await a.Commit("t", partition, 3, epoch: old)).Error?.Code);
-        Assert.Equal(ErrorCode.StaleMemberEpoch, (await a.Commit("t", partition, 3, epoch: a.Epoch + 1)).Error?.Code);
-        Assert.Equal(ErrorCode.NotAssigned, (await a.Commit("t", Partition(b), 3)).Value[0]?.Code);
-        for (int p = 0; p < 4; p++)
-        {
-            Assert.Equal(-1, await broker.Broker.Groups.Committed(Group, "t", p));
-        }
+        (int kept, int moved) = (Partition(a), Partition(b));
+        Assert.Equal(ErrorCode.StaleMemberEpoch, (await a.Commit("t", moved, 3, epoch: old)).Error?.Code);
+        Assert.Equal(ErrorCode.StaleMemberEpoch, (await a.Commit("t", kept, 3, epoch: a.Epoch + 1)).Error?.Code);
+        Assert.Equal(ErrorCode.NotAssigned, (await a.Commit("t", moved, 3)).Value[0]?.Code);
+        Assert.Null(await b.Leave());
+        Settle(broker, a);
+        await broker.Restart();
+        broker.Pump();
+        a.Resume(broker.Broker.Groups, "t");
+        broker.Pump();
+        Assert.Equal("t/0 t/1 t/2 t/3", a.Inbox.Holds);
+        Assert.Equal(ErrorCode.StaleMemberEpoch, (await a.Commit("t", moved, 3, epoch: old)).Error?.Code);
+        Assert.Empty((await broker.Broker.Groups.FetchCommitted(Group, null, CancellationToken.None)).Value);
+
+        Assert.Null((await a.Commit("t", kept, 3, epoch: old)).Value[0]);
+        Assert.Equal(3, await broker.Broker.Groups.Committed(Group, "t", kept));
+    }
+
+    [Fact]
+    public async Task AssignmentIsSentAgainOnRequest()
+    {
+        await using TestBroker broker = await Open();
+        TestMember a = Join(broker, "a");
+        Settle(broker, a);
+        MemberMessage.Assigned first = a.Inbox.Last!;
+        a.AskForAssignment();
+        broker.Pump();
+        Assert.Equal((first.Epoch, first.Number + 1, "t/0 t/1 t/2 t/3"), (a.Epoch, a.Inbox.Last!.Number, a.Inbox.Holds));
     }
 
     [Fact]

@@ -68,8 +68,9 @@ public sealed class ThreeNodesGroupTests
         }
 
         int mine = a.Inbox.Last!.Topics[0].Partitions[0];
-        Assert.Equal(ErrorCode.StaleMemberEpoch, (await a.Commit("t", mine, 6, epoch: epochA - 1)).Error?.Code);
-        Assert.Equal(5, await next.Committed(Group, "t", mine));
+        int other = b.Inbox.Last!.Topics[0].Partitions[0];
+        Assert.Equal(ErrorCode.StaleMemberEpoch, (await a.Commit("t", other, 6, epoch: epochA - 1)).Error?.Code);
+        Assert.Equal(5, await next.Committed(Group, "t", other));
         Assert.Null((await a.Commit("t", mine, 6)).Value[0]);
     }
 

@@ -188,7 +188,10 @@ public sealed class ConsumerGroupTests(GroupListener listener)
         Assert.Equal(epoch + 1, first.Epoch);
 
         await using KafkaConnection kafka = await listener.ConnectAsync();
-        Assert.Equal(KafkaError.StaleMemberEpoch, await CommitAsync(kafka, group, topic, first.Id, epoch, version: 9));
+        (NewClient owner, NewClient other) = first.Partitions.Contains(0) ? (first, second) : (second, first);
+        KafkaError heldSince = owner == first ? KafkaError.None : KafkaError.StaleMemberEpoch;
+        Assert.Equal(heldSince, await CommitAsync(kafka, group, topic, owner.Id, epoch, version: 9));
+        Assert.Equal(KafkaError.StaleMemberEpoch, await CommitAsync(kafka, group, topic, other.Id, epoch, version: 9));
         Assert.Equal(KafkaError.UnsupportedVersion, await CommitAsync(kafka, group, topic, first.Id, first.Epoch, version: 8));
         Assert.Equal(KafkaError.None, await CommitAsync(kafka, group, topic, first.Id, first.Epoch, version: 9));
         Assert.Equal(KafkaError.UnknownMemberId, await CommitAsync(kafka, group, topic, "stranger", epoch, version: 9));
