@@ -36,7 +36,7 @@ public sealed class StoppedJoinTests
 
     private sealed class NoMembership : IMembership
     {
-        public void Heartbeat(int memberEpoch, int seen, IReadOnlyList<HeldPartitions>? held)
+        public void Heartbeat(int memberEpoch, int seen, IReadOnlyList<HeldPartitions>? held, bool wantsAssignment = false)
         {
         }
 

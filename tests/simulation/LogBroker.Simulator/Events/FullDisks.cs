@@ -1,3 +1,4 @@
+using System.Text;
 using LogBroker.Protocol;
 using LogBroker.Storage;
 using LogBroker.TestKit;
@@ -107,7 +108,8 @@ internal sealed class FullDisks(Clients clients, QueueWorkload? queue, ArchiveWo
         using var builder = new BatchBuilder(Limits.BatchBytesMax);
         var value = new byte[ValueBytes];
         BitConverter.TryWriteBytes(value, -(long)++_batches);
-        Invariant.Require(builder.TryAppend(1_000, OptionalBytes.Null, value));
+        RecordHeader[] waitsForWorkers = [new(ExpiresAtHeader.Key, Encoding.UTF8.GetBytes(ExpiresAtHeader.Never))];
+        Invariant.Require(builder.TryAppend(1_000, OptionalBytes.Null, value, waitsForWorkers));
         return builder.Finish().ToArray();
     }
 }
