@@ -33,6 +33,9 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
 
     public SimCluster Cluster => cluster;
 
+    /// <summary>When the operator first asked for each partition that it adds to a topic.</summary>
+    public Dictionary<TopicPartition, long> AddedTicks { get; } = [];
+
     public SimRandom Random => random;
 
     public Swarm Swarm => swarm;

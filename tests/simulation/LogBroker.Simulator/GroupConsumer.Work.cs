@@ -98,6 +98,11 @@ internal sealed partial class GroupConsumer
             {
                 StoredOffset stored = response.Value[0];
                 clients.Cluster.Trace.Note("group at", to.Value, stored.Offset, acknowledged, text: owned.Partition.Topic);
+                if (clients.AddedTicks.TryGetValue(owned.Partition, out long addedTicks))
+                {
+                    group.FoundInAddedPartition(owned.Partition, addedTicks, stored.Offset);
+                }
+
                 known.Found(stored.Offset, acknowledged, to);
                 Act(() =>
                 {

@@ -244,10 +244,11 @@ internal sealed class TopicChanges(Clients clients)
             return;
         }
 
+        var added = new TopicPartition(topic, count - 1);
+        clients.AddedTicks.TryAdd(added, clients.Cluster.Scheduler.NowTicks);
         var command = new AddPartitionsCommand(topic, count, ValidateOnly: false);
         clients.Request(_link, _to, b => b.AddPartitions(command, CancellationToken.None), (end, response) =>
         {
-            var added = new TopicPartition(topic, count - 1);
             if (end == CallEnd.Responded && response!.IsOk && !Partitions.Contains(added))
             {
                 Partitions.Add(added);

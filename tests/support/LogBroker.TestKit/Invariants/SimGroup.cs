@@ -13,7 +13,7 @@ internal readonly record struct SimCommitView(int OtherEpoch, bool HasLeft);
 /// ownership, because commits are fenced by epoch. Not thread-safe.
 /// <para>
 /// OneOwnerPerEpoch: a partition is given to one member in each epoch. OneOwnerAtATime: it is not given to a member while another holds it.
-/// OldEpochsDoNotCommit, CommitsAreKept (only a later commit moves an offset back), NothingIsSkipped.
+/// OldEpochsDoNotCommit, CommitsAreKept (only a later commit moves an offset back), AddedPartitionsStart, NothingIsSkipped.
 /// </para>
 /// </summary>
 internal sealed class SimGroup(SimCluster cluster, string name)
@@ -21,6 +21,7 @@ internal sealed class SimGroup(SimCluster cluster, string name)
     private readonly Dictionary<string, SimMember> _members = [];
     private readonly Dictionary<(TopicPartition, int Epoch), string> _owners = [];
     private readonly Dictionary<TopicPartition, SimGroupOffset> _offsets = [];
+    private readonly Dictionary<string, long> _firstCommitTicks = [];
     private int _newestTerm;
 
     public string Name => name;
@@ -137,6 +138,7 @@ internal sealed class SimGroup(SimCluster cluster, string name)
     public void Committed(string member, int epoch, TopicPartition partition, long offset, SimCommitView view)
     {
         Commits++;
+        _firstCommitTicks.TryAdd(partition.Topic, cluster.Scheduler.NowTicks);
         if (view.OtherEpoch > epoch || view.HasLeft)
         {
             throw new SimViolation(
@@ -152,6 +154,16 @@ internal sealed class SimGroup(SimCluster cluster, string name)
         }
 
         known.Acknowledged = Math.Max(known.Acknowledged, offset);
+    }
+
+    /// <summary>A coordinator returned an offset of an added partition. It may be 0 without a commit.</summary>
+    public void FoundInAddedPartition(TopicPartition partition, long addedTicks, long offset)
+    {
+        Of(partition).Begun.Add(0);
+        if (offset < 0 && _firstCommitTicks.TryGetValue(partition.Topic, out long committedTicks) && committedTicks < addedTicks)
+        {
+            throw new SimViolation("AddedPartitionsStart", $"group {name} has no offset in {partition}, which was added after its commit");
+        }
     }
 
     /// <summary>True if no other node serves as the coordinator in a later epoch.</summary>
