@@ -16,6 +16,9 @@ public sealed partial class ClassicGroupMachine
             ? _protocol
             : null;
 
+    /// <summary>The generation that members name in their requests.</summary>
+    private int MembersGeneration => _formerEpoch ?? _generation;
+
     /// <summary>
     /// Returns the records of a consumer-protocol group with the same members and assignments. Returns null if the protocol type is not
     /// "consumer", a member's metadata or assignment is unreadable, or two members share a partition.
@@ -56,7 +59,8 @@ public sealed partial class ClassicGroupMachine
             GroupMemberState state = revoking.Count > 0 ? GroupMemberState.Revoking : GroupMemberState.Stable;
             records.Add(new GroupRecord.MemberMetadataRecord(_group, member.Id, ConsumerProtocol.MetadataOf(member, subscription)));
             records.Add(new GroupRecord.TargetAssignmentRecord(_group, member.Id, held));
-            records.Add(new GroupRecord.CurrentAssignmentRecord(_group, member.Id, _generation, _generation, state, held, revoking));
+            records.Add(new GroupRecord.CurrentAssignmentRecord(
+                _group, member.Id, MembersGeneration, MembersGeneration, state, held, revoking));
         }
 
         records.Add(new GroupRecord.TargetEpochRecord(_group, _generation));

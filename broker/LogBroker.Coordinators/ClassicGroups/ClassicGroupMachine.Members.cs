@@ -182,7 +182,7 @@ public sealed partial class ClassicGroupMachine
             return error;
         }
 
-        if (sync.Generation != _generation)
+        if (sync.Generation != MembersGeneration)
         {
             return KafkaError.IllegalGeneration;
         }
@@ -250,7 +250,7 @@ public sealed partial class ClassicGroupMachine
     private KafkaError OnHeartbeat(ClassicEvent.Heartbeat heartbeat)
     {
         KafkaError error = Find(heartbeat.Member, out ClassicMember member);
-        if (error != KafkaError.None || heartbeat.Generation != _generation)
+        if (error != KafkaError.None || heartbeat.Generation != MembersGeneration)
         {
             return error != KafkaError.None ? error : KafkaError.IllegalGeneration;
         }

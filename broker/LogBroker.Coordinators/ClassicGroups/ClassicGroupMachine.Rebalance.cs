@@ -79,6 +79,7 @@ public sealed partial class ClassicGroupMachine
         }
 
         _generation++;
+        _formerEpoch = null;
         Rebalances++;
         if (_members.Count == 0)
         {

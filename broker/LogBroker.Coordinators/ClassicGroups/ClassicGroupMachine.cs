@@ -39,6 +39,7 @@ public sealed partial class ClassicGroupMachine
     private readonly Dictionary<string, int> _supporters = new(StringComparer.Ordinal);
 
     private int _generation;
+    private int? _formerEpoch;
     private string _protocolType = "";
     private string? _protocol;
     private string? _leaderId;
@@ -59,8 +60,10 @@ public sealed partial class ClassicGroupMachine
     /// The newest record. For a new group, pass one without members: it sets the initial generation. One with members and no leader is from
     /// a conversion, and makes the group rebalance with its first event.
     /// </param>
-    public ClassicGroupMachine(string groupId, GroupLimits limits, GroupMetadataValue record)
+    /// <param name="formerEpoch">After a conversion, the epoch that its members know. It counts as their generation until the next.</param>
+    public ClassicGroupMachine(string groupId, GroupLimits limits, GroupMetadataValue record, int? formerEpoch = null)
     {
+        _formerEpoch = formerEpoch;
         _group = groupId;
         _limits = limits;
         _generation = record.Generation;
@@ -153,7 +156,7 @@ public sealed partial class ClassicGroupMachine
             return error;
         }
 
-        if (generation != _generation)
+        if (generation != MembersGeneration)
         {
             return KafkaError.IllegalGeneration;
         }

@@ -87,7 +87,7 @@ public sealed partial class GroupMachine
     internal GroupMember? Find(string memberId) => _members.GetValueOrDefault(memberId);
 
     /// <summary>
-    /// True if it has only classic members, and all know the same epoch. That can become their generation, so their commits stay valid.
+    /// True if it has only classic members, and all know the same epoch. They can then keep it for their commits until they rejoin.
     /// </summary>
     internal bool CanBecomeClassic => _members.Values.FirstOrDefault() is { Epoch: > 0 } first
         && _members.Values.All(member => member is { IsClassic: true, HasRequest: false } && member.Epoch == first.Epoch);

@@ -5,7 +5,7 @@ namespace LogBroker.Coordinators;
 
 /// <summary>
 /// Converts groups between the classic and the consumer protocol. One batch deletes the old records and writes the new ones. The generation
-/// or epoch keeps counting up, so no member gets a number twice. Used only from the partition's loop.
+/// or epoch keeps counting up, so no number is reused. Used only from the partition's loop.
 /// </summary>
 internal sealed class GroupProtocolConverter(LocalNode self, CoordinatorRuntime runtime, ServedGroups groups)
 {
@@ -39,7 +39,8 @@ internal sealed class GroupProtocolConverter(LocalNode self, CoordinatorRuntime 
         }
 
         group.ClassicRecord = record;
-        group.Classic = new ClassicGroupMachine(group.Id, groups.Limits, record);
+        int formerEpoch = group.Machine.Find(record.Members[0].MemberId)!.Epoch;
+        group.Classic = new ClassicGroupMachine(group.Id, groups.Limits, record, formerEpoch);
         group.Machine = new GroupMachine(group.Id, groups.Limits, []);
 
         // The messages of earlier changes still need their streams.
@@ -92,7 +93,7 @@ internal sealed class GroupProtocolConverter(LocalNode self, CoordinatorRuntime 
         return protocol is null ? null : new GroupMetadataValue
         {
             ProtocolType = ConsumerProtocol.Type,
-            Generation = members[0].Epoch,
+            Generation = machine.Epoch,
             Protocol = protocol,
             Leader = null,
             CurrentStateTimestamp = self.WallClockMs,

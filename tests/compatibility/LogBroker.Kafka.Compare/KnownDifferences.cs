@@ -88,8 +88,8 @@ internal static class KnownDifferences
         // Groups.
         new(@"a long regular expression: ", "the limit keeps one member from stalling all groups of its coordinator"),
         new(@"^conversions .*sticky: a visitor joins: ", "the coordinator does the job of a standard assignor without its user data"),
-        new(@"^conversions .*(must rejoin: .*IllegalGeneration \| RebalanceInProgress|leads the group again: .*GenerationId: 3 \| 2)$",
-            "the group returns to the generation that its members know, so that their commits stay valid"),
+        new(@"^conversions .*must rejoin: .*IllegalGeneration \| RebalanceInProgress$",
+            "members keep their epoch until they rejoin, so that their commits stay valid"),
 
         // The cluster.
         new(@"^cluster .*the quorum.*(Listeners|ReplicaDirectoryId)", "the controller has no port of its own for clients"),

@@ -85,8 +85,11 @@ public sealed class MixedGroupTests
         }
 
         Assert.Equal(GroupKind.Classic, (await Describe(broker)).Kafka.Kind);
-        Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, a.Commit(a.Holds[0], 1)));
-        Assert.Equal(1, await Settle(broker, [a]));
+        Assert.Equal(restarts ? KafkaError.IllegalGeneration : KafkaError.None, await ClassicTester.Run(broker, a.Commit(a.Holds[0], 1)));
+        int mixedEpoch = a.Generation;
+        Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, a.Join(4)));
+        Assert.Equal(mixedEpoch + 2, a.Generation); // the visitor's leave took a number
+        Assert.Equal(0, await Settle(broker, [a]));
     }
 
     [Fact]
