@@ -106,8 +106,6 @@ internal static class TopicAlterCommands
                 ChangeConfirmation.DiffLine(context, '-', $"partitions={before.Partitions.Count}");
                 ChangeConfirmation.DiffLine(context, '+', $"partitions={partitions}");
                 await TopicQueues.WarnOfNewPartitionsAsync(context, client, topic, ct);
-                context.Info("note: a consumer group that starts at the end (\"latest\") skips the records that a new partition gets "
-                    + "before it is assigned to a member; keep such groups running while you add partitions");
                 if (context.Arguments.GetValue(change.DryRun))
                 {
                     context.ReportResult(TopicRecords.Details(planned), "nothing was changed (dry run)");

@@ -65,7 +65,7 @@ internal sealed class QueuePromotion(LogBrokerClient target, Action<string> noti
             }
             catch (LogBrokerException)
             {
-                // The topics are promoted, and the group's offsets expire.
+                // The topics are promoted, and nothing reads the group's offsets any more.
             }
         }
     }

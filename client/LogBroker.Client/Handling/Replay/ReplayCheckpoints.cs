@@ -3,8 +3,8 @@ using System.Globalization;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Stores the progress of replays in a compacted topic. Committed offsets are not enough: they expire while the dead letters stay, and a
-/// replay weeks later would repeat all earlier ones.
+/// Stores the progress of replays in a compacted topic. Committed offsets are not enough: they may expire while the dead letters stay, and
+/// a replay weeks later would repeat all earlier ones.
 /// </summary>
 internal sealed class ReplayCheckpoints(LogBrokerClient client, string deadLetterTopic, string replayGroup)
 {

@@ -26,8 +26,7 @@ public sealed class CliTopicTests(CliBroker broker)
         (await broker.Run("topic", "alter", topic, "--unset", "retention.ms", "-y")).MustSucceed();
         Assert.Contains("config\tretention.ms\t604800000\tdefault", (await broker.Run("topic", "describe", topic)).Output);
 
-        CliRun added = (await broker.Run("topic", "add-partitions", topic, "+2", "--yes")).MustSucceed();
-        Assert.Contains("a consumer group that starts at the end", added.Error);
+        (await broker.Run("topic", "add-partitions", topic, "+2", "--yes")).MustSucceed();
         Assert.Contains($"{topic}\t5\t", (await broker.Run("topic", "list")).Output);
         Assert.Equal(2, (await broker.Run("topic", "delete", topic)).ExitCode);
         (await broker.Run("topic", "delete", topic, "--dry-run")).MustSucceed();
