@@ -146,6 +146,7 @@ internal sealed class QueueChecks(SimCluster cluster, Swarm swarm, Func<TopicPar
     {
         ILookup<string, LogRecord> letters = QueueRecords.Of(cluster.Checks.Find(new TopicPartition(QueueMix.DeadLetters, 0))!)
             .ToLookup(letter => $"{Origin(letter, "topic")}/{Origin(letter, "partition")}@{Origin(letter, "offset")}");
+        int skewMs = swarm.WrongClocks > 0 ? 2_000 : 0; // such a node takes the time from heartbeats, which are up to that old (R60)
         Expired = letters.Sum(ofJob => ofJob.Count(IsExpired));
         foreach (CommittedQueuePartition partition in _partitions.Values.Where(partition => partition.IsChecked))
         {
@@ -154,8 +155,9 @@ internal sealed class QueueChecks(SimCluster cluster, Swarm swarm, Func<TopicPar
                 int written = letters[job.ToString()].Count();
                 partition.Require(written == job.Deaths, "OneLetter", $"{job} died {job.Deaths} times, and has {written} dead letters");
                 partition.Require(partition.MayBeFinished(job), "NothingIsLost", $"{job} was not accepted, cancelled or dead-lettered");
-                bool isEarly = letters[job.ToString()].Any(letter => IsExpired(letter) && !(job.ExpiresMs <= letter.TimestampMs));
-                partition.Require(!isEarly || swarm.ClockJumpsPerSecond > 0, "NeverEarly", $"{job} expired before {job.ExpiresMs}");
+                long? expiredMs = letters[job.ToString()].Where(IsExpired).Min(letter => (long?)letter.TimestampMs);
+                bool isInTime = expiredMs is null || job.ExpiresMs <= expiredMs + skewMs || swarm.ClockJumpsPerSecond > 0;
+                partition.Require(isInTime, "NeverEarly", $"{job} expired at {expiredMs}, before {job.ExpiresMs}");
                 partition.Require(!partition.IsAborted(job) || job.Locks.Count == 0, "NeverEarly", $"{job} is aborted, and had an entry");
             }
         }
