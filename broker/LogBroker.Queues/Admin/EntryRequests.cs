@@ -107,11 +107,22 @@ internal sealed class EntryRequests(QueueNode node, QueueWorkers workers)
         return response.Outcomes.Count == offsets.Length;
     }
 
+    private async Task<bool> IsStillLeader(PartitionReplica replica)
+    {
+        Task<bool> check = replica.ConfirmLeadership();
+        return await Waiting.InTime(check, LeadershipChecks.TimeMax, node.Self.Time) && await check;
+    }
+
     private async Task<Result<FoundRecords>> Find(PartitionReplica replica, string queue, long[] offsets)
     {
         if (replica.Context.CheckServesAsLeader(replica.View, Epoch.None) is { } notLeader)
         {
             return notLeader; // a follower's high watermark may lag
+        }
+
+        if (offsets.Any(offset => offset >= replica.Log.Bounds.HighWatermark.Value) && !await IsStillLeader(replica))
+        {
+            return PartitionErrors.NotYetServing(replica.Name); // a newer leader may have these records
         }
 
         QueueConfig config = QueueConfig.Of(node.Cluster.Queues.Find(queue));
