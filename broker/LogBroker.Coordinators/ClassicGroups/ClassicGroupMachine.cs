@@ -190,14 +190,6 @@ public sealed partial class ClassicGroupMachine
         return topics;
     }
 
-    /// <summary>By topic, one more than the highest partition that a member is assigned.</summary>
-    public Dictionary<TopicId, int> AssignedPartitionCounts(GroupTopics topics) => _members.Values
-        .Select(member => _protocolType == ConsumerProtocol.Type ? ConsumerProtocol.AssignmentOf(member.Assignment) : null)
-        .SelectMany(assignment => assignment is null ? GroupPartitionSet.Empty : ConsumerProtocol.PartitionsOf(assignment, topics))
-        .Where(partition => partition.Index is >= 0 and < int.MaxValue)
-        .GroupBy(partition => partition.Topic)
-        .ToDictionary(topic => topic.Key, topic => topic.Max(partition => partition.Index) + 1);
-
     /// <summary>The group's record as it would be written now.</summary>
     /// <param name="wallClockMs">When the group entered its current state, in milliseconds since 1970-01-01.</param>
     public GroupMetadataValue RecordAt(long wallClockMs) => new()

@@ -75,7 +75,7 @@ public sealed partial class GroupMachine
     public int MembersCount => _members.Count;
 
     /// <summary>The topics that members subscribe to, as they were last stored.</summary>
-    public IReadOnlyList<GroupTopic> SubscribedTopics => _members.Count == 0 ? [] : _knownTopics;
+    public IReadOnlyList<GroupTopic> SubscribedTopics => _knownTopics;
 
     /// <summary>The ids of the members, in order.</summary>
     public IReadOnlyCollection<string> MemberIds => _members.Keys;

@@ -17,7 +17,7 @@ public abstract partial record GroupRecord(string Group)
         public string Filter { get; init; } = "";
     }
 
-    /// <summary>Key 4: the subscribed topics, kept for log dumps and for the names of deleted topics.</summary>
+    /// <summary>Key 4: the subscribed topics, kept for their partition counts and for the names of deleted topics.</summary>
     public sealed record SubscribedTopicsRecord(string Group, IReadOnlyList<GroupTopic> Topics) : GroupRecord(Group);
 
     /// <summary>Key 5: a member's metadata and subscription.</summary>

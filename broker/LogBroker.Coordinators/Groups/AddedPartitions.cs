@@ -15,7 +15,7 @@ internal sealed class AddedPartitions(LocalNode self, ServedGroups groups, Offse
     {
         foreach (CoordinatedGroup group in groups.All.ToArray())
         {
-            Dictionary<TopicId, int> counts = group.AssignedPartitionCounts(groups.Topics);
+            Dictionary<TopicId, int> counts = group.StoredTopics.ToDictionary(topic => topic.Id, topic => topic.PartitionCount);
             foreach (var offsets in group.Offsets.ToArray().GroupBy(offset => offset.Value.Topic))
             {
                 (TopicPartition partition, CommittedEntry newest) = offsets.MaxBy(offset => offset.Value.PartitionCount);

@@ -120,7 +120,9 @@ internal sealed class ClassicMembers(
         }
 
         GroupMetadataValue record = machine.RecordAt(self.WallClockMs);
-        var change = new CoordinatorWrite(group, [new RecordToWrite(ClassicRecord.Key(group.Id), ClassicRecord.Value(record))])
+        GroupTopic[] topics = groups.TopicsOf(machine);
+        var change = new CoordinatorWrite(
+            group, [new RecordToWrite(ClassicRecord.Key(group.Id), ClassicRecord.Value(record)), .. group.RecordsOfClassicTopics(topics)])
         {
             Apply = () => group.EmptySinceMs = self.WallClockMs,
         };
@@ -131,7 +133,7 @@ internal sealed class ClassicMembers(
             return;
         }
 
-        group.ClassicRecord = record;
+        (group.ClassicRecord, group.ClassicTopics) = (record, topics);
     }
 
     /// <summary>

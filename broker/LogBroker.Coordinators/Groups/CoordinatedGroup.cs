@@ -15,6 +15,9 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
     /// <summary>The classic group record most recently submitted for writing, or null.</summary>
     public GroupMetadataValue? ClassicRecord { get; set; }
 
+    /// <summary>The subscribed topics, which are stored beside <see cref="ClassicRecord"/> for their partition counts.</summary>
+    public IReadOnlyList<GroupTopic> ClassicTopics { get; set; } = [];
+
     public int MembersCount => Classic?.MembersCount ?? Machine.MembersCount;
 
     public long Rebalances => Classic?.Rebalances ?? Machine.Rebalances;
@@ -60,9 +63,15 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
         return old.Where(partition => !(isSubscribedTo ??= Subscriptions())(partition.Topic));
     }
 
-    /// <summary>By topic, the partition count for which the members last got their assignments.</summary>
-    public Dictionary<TopicId, int> AssignedPartitionCounts(GroupTopics topics) =>
-        Classic?.AssignedPartitionCounts(topics) ?? Machine.SubscribedTopics.ToDictionary(t => t.Id, t => t.PartitionCount);
+    /// <summary>The topics that members subscribe to, as they were last stored.</summary>
+    public IReadOnlyList<GroupTopic> StoredTopics => MembersCount == 0 ? [] : Classic is null ? Machine.SubscribedTopics : ClassicTopics;
+
+    /// <summary>The record that makes <see cref="ClassicTopics"/> these topics, unless they are already.</summary>
+    public RecordToWrite[] RecordsOfClassicTopics(IReadOnlyList<GroupTopic> topics)
+    {
+        GroupRecord record = topics.Count == 0 ? new GroupRecord.Tombstone(Id, 4, "") : new GroupRecord.SubscribedTopicsRecord(Id, topics);
+        return topics.SequenceEqual(ClassicTopics) ? [] : [new RecordToWrite(record.WriteKey(), record.WriteValue())];
+    }
 
     /// <summary>Returns null if the group is empty, else an error that names its members.</summary>
     public BrokerError? RequireEmpty() => Classic is null ? Machine.RequireEmpty() : Classic.RequireEmpty();
@@ -77,6 +86,7 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
         }
 
         IEnumerable<RecordToWrite> records = effects.Append.Select(r => new RecordToWrite(r.WriteKey(), r.WriteValue()));
+        records = records.Concat(RecordsOfClassicTopics([]));
         return ClassicRecord is null ? [.. records] : [.. records, new RecordToWrite(Coordinators.ClassicRecord.Key(Id), null)];
     }
 

@@ -125,7 +125,13 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
 
         foreach (CoordinatedGroup group in _groups.All)
         {
-            group.Machine = new GroupMachine(group.Id, _groups.Limits, records.GetValueOrDefault(group) ?? []);
+            List<GroupRecord> ofGroup = records.GetValueOrDefault(group) ?? [];
+            if (ofGroup is [GroupRecord.SubscribedTopicsRecord subscribed])
+            {
+                group.ClassicTopics = subscribed.Topics;
+            }
+
+            group.Machine = new GroupMachine(group.Id, _groups.Limits, ofGroup);
         }
 
         if (count > 0)

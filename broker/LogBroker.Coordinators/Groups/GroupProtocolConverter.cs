@@ -32,15 +32,21 @@ internal sealed class GroupProtocolConverter(LocalNode self, CoordinatorRuntime 
     /// <summary>Hands a group that has only classic members back to their own assignor. Returns false if it is unchanged.</summary>
     public bool TryReturnToClassic(CoordinatedGroup group)
     {
-        if (!group.Machine.CanBecomeClassic || ClassicRecordOf(group.Machine) is not { } record
-            || Write(group, [new RecordToWrite(ClassicRecord.Key(group.Id), ClassicRecord.Value(record))]) is not null)
+        if (!group.Machine.CanBecomeClassic || ClassicRecordOf(group.Machine) is not { } record)
         {
             return false;
         }
 
-        group.ClassicRecord = record;
         int formerEpoch = group.Machine.Find(record.Members[0].MemberId)!.Epoch;
-        group.Classic = new ClassicGroupMachine(group.Id, groups.Limits, record, formerEpoch);
+        var classic = new ClassicGroupMachine(group.Id, groups.Limits, record, formerEpoch);
+        GroupTopic[] topics = groups.TopicsOf(classic);
+        RecordToWrite stored = new(ClassicRecord.Key(group.Id), ClassicRecord.Value(record));
+        if (Write(group, [stored, .. group.RecordsOfClassicTopics(topics)]) is not null)
+        {
+            return false;
+        }
+
+        (group.Classic, group.ClassicRecord, group.ClassicTopics) = (classic, record, topics);
         group.Machine = new GroupMachine(group.Id, groups.Limits, []);
 
         // The messages of earlier changes still need their streams.
@@ -79,7 +85,7 @@ internal sealed class GroupProtocolConverter(LocalNode self, CoordinatorRuntime 
         }
 
         group.Classic = null;
-        group.ClassicRecord = null;
+        (group.ClassicRecord, group.ClassicTopics) = (null, []);
         group.Machine = new GroupMachine(group.Id, groups.Limits, records);
         return null;
     }

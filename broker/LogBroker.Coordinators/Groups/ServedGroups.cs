@@ -40,6 +40,13 @@ internal sealed class ServedGroups(GroupSettings settings, ClusterView cluster, 
     public CommittedEntry WithPartitionCount(CommittedEntry entry) =>
         entry with { PartitionCount = Topics.Find(entry.Topic)?.PartitionCount ?? 0 };
 
+    /// <summary>The existing topics that the members of a classic group subscribe to, in order.</summary>
+    public GroupTopic[] TopicsOf(ClassicGroupMachine classic) =>
+    [
+        .. (classic.SubscribedTopics()?.Order(StringComparer.Ordinal).AsEnumerable() ?? [])
+            .Select(name => Topics.Find(name)).OfType<GroupTopic>().Select(topic => topic with { Racks = [] }),
+    ];
+
     public CoordinatedGroup? Find(string id) => _groups.GetValueOrDefault(id);
 
     /// <summary>Returns a group that is about to get a member or an offset. An abandoned one becomes active again.</summary>

@@ -62,6 +62,16 @@ public sealed class AddedPartitionTests
     }
 
     [Fact]
+    public async Task AnOlderPartitionThatAClassicLeaderLeftUnassignedGetsNone()
+    {
+        await using TestBroker broker = await ClassicTester.Open(Group);
+        Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, new ClassicClient(broker.Broker.Groups, Group, "a").Join(2)));
+        await broker.Restart();
+        broker.Pump();
+        Assert.Equal("-1 -1 -1 -1", await Offsets(broker, Group, 4));
+    }
+
+    [Fact]
     public async Task AStartReplacesNoCommitAndIsNotTheGroupsOwn()
     {
         await using TestBroker broker = await ClassicTester.Open(Group);
