@@ -128,6 +128,7 @@ internal sealed partial class GroupConsumer
     /// <summary>Commits the positions of these partitions, then continues whatever the result.</summary>
     private void Commit(OwnedPartition[] partitions, Action done)
     {
+        RepeatLateCommits();
         OwnedPartition[] due = [.. partitions.Where(h => h.Next != Offset.None && h.Next > h.Committed)];
         if (due.Length == 0)
         {
@@ -152,6 +153,10 @@ internal sealed partial class GroupConsumer
                 bool isStored = end == CallEnd.Responded && error is null;
                 Note(member, epoch, due[i], at[i].Value, views[i], end, error);
                 due[i].Committed = isStored ? at[i] : due[i].Committed;
+                if (isStored && seat is null)
+                {
+                    _lastCommits[due[i].Partition] = (due[i], commit with { Offsets = [commit.Offsets[i]] });
+                }
             }
 
             Act(() =>
@@ -163,6 +168,23 @@ internal sealed partial class GroupConsumer
                 }
             });
         });
+    }
+
+    /// <summary>Sends the last commit of each released partition again, as a member does that resumes after a pause.</summary>
+    private void RepeatLateCommits()
+    {
+        foreach (var (owned, last) in _lastCommits.Values.Where(c => !_held.ContainsKey(c.Owned.Partition)).ToArray())
+        {
+            _lastCommits.Remove(owned.Partition);
+            OffsetToStore stored = last.Offsets[0];
+            OffsetCommit late = last with { Offsets = [stored with { Metadata = stored.Metadata + " late" }] };
+            SimCommitView view = group.CommitBegins(late.Member, owned.Partition, stored.Offset);
+            clients.Request(_link, _stream?.Node ?? clients.Any(), b => b.Groups.Commit(late, CancellationToken.None), (end, response) =>
+            {
+                BrokerError? error = end != CallEnd.Responded ? null : response.IsOk ? response.Value[0] : response.Error;
+                Note(late.Member, late.MemberEpoch, owned, stored.Offset, view, end, error);
+            });
+        }
     }
 
     private void Note(string member, int epoch, OwnedPartition owned, long offset, SimCommitView view, CallEnd end, BrokerError? error)

@@ -15,6 +15,9 @@ internal sealed partial class GroupConsumer(
 
     private readonly ClientLink _link = new(clients.Cluster.Nodes.Count);
     private readonly SortedDictionary<TopicPartition, OwnedPartition> _held = new(PartitionOrder.Instance);
+    private readonly SortedDictionary<TopicPartition, (OwnedPartition Owned, OffsetCommit Commit)> _lastCommits =
+        new(PartitionOrder.Instance);
+
     private readonly Queue<Action> _whenThawed = new();
     private string _member = "";
     private int _births;
