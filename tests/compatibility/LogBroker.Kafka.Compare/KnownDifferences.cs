@@ -44,6 +44,7 @@ internal static class KnownDifferences
             "whoever asks for a topic by name in this version has it made again, a moment sooner or later"),
         new(@"Configs\[(durability|mirror\.(origins|source)|retention\.queues|search\.index|table\.(keys\.misplaced|ttl\.ms))\]",
             "keys of LogBroker that Kafka does not have"),
+        new(@"Configs\[(mirror\.promoted\.from|queue\.dead\.letters|retention\.ms\.inherited)\]", "marks that the controller sets"),
         new(@"Configs\[(confluent\.(key|value)\.[a-z.]+|schema\.content\.validation)\]", "Kafka enforces no schemas"),
         new(@"remote\.storage\.enable is set to 'true'", "a single node has an archive without a setting; Kafka needs a plug-in"),
         new(@"Configs\[min\.insync\.replicas\]", "Kafka's default is a setting of the cluster"),

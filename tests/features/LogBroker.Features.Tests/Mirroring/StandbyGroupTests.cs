@@ -50,9 +50,10 @@ public sealed class StandbyGroupTests : StandbyScenario
     [Fact]
     public async Task A_planned_switch_fails_while_a_group_that_has_moved_lacks_an_offset_in_the_target()
     {
-        await FillAsync();
-        await East.RunAsync("topic add-partitions mails 2 --yes");
-        await ResetAsync(West, "mails", 1);
+        await East.RunAsync("topic create mails -p 2");
+        await ResetAsync(East, "mails", 0);
+        await CopyAsync();
+        await ResetAsync(West, "mails", 0);
         await East.RunAsync("group reset shop mails --to 1=0 --apply");
         await CopyAsync();
         MirrorException refusal = await Assert.ThrowsAsync<MirrorException>(() => PromoteAsync());

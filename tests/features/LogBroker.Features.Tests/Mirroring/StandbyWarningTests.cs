@@ -11,6 +11,7 @@ public sealed class StandbyWarningTests : StandbyScenario
         await East.RunAsync("queue create pay -p 1 --filter key=a");
         await East.ProduceAsync("pay -K :", "a:refund");
         await CopyAsync();
+        await West.RunAsync("queue create pay --from end --order none"); // with another order, it is reset to the source's starts
         Messages.Clear();
         await PromoteAsync();
         Assert.Contains(Messages, text => text.Contains("--set confluent.value.schema.validation=false", StringComparison.Ordinal));
