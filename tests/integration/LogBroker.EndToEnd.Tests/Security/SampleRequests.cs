@@ -81,7 +81,7 @@ internal sealed record SampleRequests(string Topic, string Group, Guid TopicId)
                 "AcknowledgementBatches" => null,
                 _ when element is { IsNested: true } => Fill(element),
                 "Name" or "Topic" or "TopicName" or "ResourceName" or "SubscribedTopicNames" => Topic,
-                "GroupId" or "GroupIds" or "Groups" or "GroupsNames" or "Key" or "CoordinatorKeys" => Group,
+                "GroupId" or "Queue" or "GroupIds" or "Groups" or "GroupsNames" or "Key" or "CoordinatorKeys" => Group,
                 "TransactionalId" when !IsTransactional && message is ProduceRequest or InitProducerIdRequest => null,
                 "TransactionalId" or "TransactionalIds" => Group,
                 "Records" when IsTransactional => TransactionalBatch(),
