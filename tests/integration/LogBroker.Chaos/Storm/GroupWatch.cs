@@ -109,23 +109,26 @@ internal sealed class GroupWatch(StormScenario scenario)
         }
     }
 
-    // Commits with a stale epoch, as a zombie member would.
+    // Commits with a stale epoch, as a zombie member would: it has left, or another member has the partition.
     private async Task ForgeAsync(GroupDescription described)
     {
-        var present = described.Members.ToDictionary(member => member.MemberId, member => member.Epoch);
-        (string MemberId, int Epoch)[] former =
+        (string MemberId, int Epoch, int Partition)[] former =
         [
-            .. _epochs.Where(m => m.Value > 0 && !present.ContainsKey(m.Key)).Select(m => (m.Key, m.Value)),
-            .. present.Where(m => m.Value > 1).Select(m => (m.Key, m.Value - 1)),
+            .. _epochs.Where(m => m.Value > 0 && described.Members.All(member => member.MemberId != m.Key))
+                .Select(m => (m.Key, m.Value, 0)),
+            .. from member in described.Members
+               from other in described.Members
+               where member.Epoch > 1 && other.MemberId != member.MemberId && other.Held.Count > 0
+               select (member.MemberId, member.Epoch - 1, other.Held[0].Partition),
         ];
         if (former.Length == 0)
         {
             return;
         }
 
-        var (memberId, epoch) = former[Random.Shared.Next(former.Length)];
+        var (memberId, epoch, partition) = former[Random.Shared.Next(former.Length)];
         var request = new CommitOffsetsRequest { Group = StormScenario.Group, MemberId = memberId, MemberEpoch = epoch };
-        request.Offsets.Add(new CommittedOffset { Topic = StormScenario.Topic, Partition = 0, Offset = 0, LeaderEpoch = -1 });
+        request.Offsets.Add(new CommittedOffset { Topic = StormScenario.Topic, Partition = partition, Offset = 0, LeaderEpoch = -1 });
         try
         {
             await using var node = new NodeClient(scenario.Cluster.Network.ClientAddress(described.CoordinatorNodeId));

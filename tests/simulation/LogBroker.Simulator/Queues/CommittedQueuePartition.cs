@@ -43,9 +43,11 @@ internal sealed class CommittedQueuePartition(QueueMix mix, SimPartition log, Fu
 
     public bool IsAborted(Job job) => mix.Config.ReadsCommitted && log.Commits(job.Body) == false;
 
+    public bool MayBeTrimmed(Job job) => job.Offset < trimmedUpto(log.Name).Value;
+
     /// <summary>True if the queue has a reason not to deliver the record again.</summary>
     public bool MayBeFinished(Job job) => job.WasAcceptSent || job.IsCancelled || job.Deaths > 0 || IsAborted(job)
-        || job.Offset < trimmedUpto(log.Name).Value
+        || MayBeTrimmed(job)
         || (log.Compaction is not null && (job.Record.IsTombstone || log.Commits(job.Body) == false
             || log.Fold.Newest(job.Record.Key!.Value.Span)?.Offset > job.Record.Offset));
 

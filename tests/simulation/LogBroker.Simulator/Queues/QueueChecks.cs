@@ -95,7 +95,7 @@ internal sealed class QueueChecks(SimCluster cluster, Swarm swarm, Func<TopicPar
         CommittedQueuePartition partition = Of(job.Partition);
         bool isTrue = outcome switch
         {
-            CancelOutcome.Cancelled => job.IsCancelled,
+            CancelOutcome.Cancelled => job.IsCancelled || partition.MayBeTrimmed(job), // a trim drops the bit, also before it is written
             CancelOutcome.Held => job.Locks.Any(held => held.Holder != default),
             CancelOutcome.Finished => partition.MayBeFinished(job),
             _ => false,
