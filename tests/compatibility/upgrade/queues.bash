@@ -29,7 +29,7 @@ check_no_expiry() {
   local got
   "$logbroker" queue create expiring --partitions 1 -q
   "$logbroker" produce expiring -H expires-at:1700000000 -q <<< late
-  ! "$logbroker" queue cancel expiring --offset 0 > /dev/null 2> refused.err || fail "nodes of both versions cancelled a job"
+  ! "$logbroker" queue cancel expiring --offset 0 --yes > /dev/null 2> refused.err || fail "nodes of both versions cancelled a job"
   grep -qi 'upgrade' refused.err || fail "the refusal to cancel names no way out: $(cat refused.err)"
   got=$(timeout 120 "$logbroker" queue work expiring -n 1 -q -- awk 1)
   [ "$got" = late ] || fail "nodes of both versions delivered \"$got\" instead of the job with an expiry time"
