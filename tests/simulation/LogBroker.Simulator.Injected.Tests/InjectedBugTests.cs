@@ -78,11 +78,11 @@ public sealed class InjectedBugTests
         { 212, "transactions", 5, 200 },
         { 213, "transactions", 2, 200 },
         { 301, "queues", 1, 200 },
-        { 303, "queues", 21, 200 },
-        { 304, "queues", 3, 200 },
+        { 303, "queues", 66, 200 },
+        { 304, "queues", 2, 200 },
         { 310, "queues", 3, 200 },
-        { 316, "queues", 15, 200 },
-        { 317, "queues", 6, 200 },
+        { 316, "queues", 4, 200 },
+        { 317, "queues", 2, 200 },
         { 402, "archive", 10, 100 },
         { 405, "archive", 4, 100 },
         { 409, "archive", 4, 100 },
@@ -98,14 +98,14 @@ public sealed class InjectedBugTests
     [Theory]
     [InlineData(501, 91, "AckedIsKept")]
     [InlineData(502, 54, "StoredStaysReadable")]
-    [InlineData(503, 78, "StoredStaysReadable")]
+    [InlineData(503, 91, "StoredStaysReadable")]
     [InlineData(504, 21, "EndsByTimeout")]
     [InlineData(505, 30, "FullDiskGetsRoom")]
     [InlineData(701, 19, "Converges")]
-    [InlineData(801, 2, "SnapshotIsReplay")]
-    [InlineData(901, 19, "LastCopyIsKept")]
+    [InlineData(801, 21, "SnapshotIsReplay")]
+    [InlineData(901, 16, "LastCopyIsKept")]
     [InlineData(902, 25, "LastCopyIsKept")]
-    [InlineData(907, 19, "NoWrongByte")]
+    [InlineData(907, 6, "NoWrongByte")]
     [Guarantee("An accident on one node deletes nothing")]
     public void ASeedOfTheDefaultMixFindsTheBug(int script, int first, string invariant)
     {
