@@ -70,7 +70,7 @@ internal sealed class GroupChecker
                 _counts.RefusedCommits++;
                 break;
             case GroupEventKind.Revoked or GroupEventKind.Lost:
-                Of(e.Partition).Release(e.Member);
+                Of(e.Partition).Release(e.Member, e.Ns);
                 break;
             default:
                 TakeLife(e);
@@ -103,7 +103,7 @@ internal sealed class GroupChecker
             case GroupEventKind.Ended:
                 foreach (var partition in _partitions.Values)
                 {
-                    partition.Release(e.Member);
+                    partition.Release(e.Member, e.Ns);
                 }
 
                 _counts.Leaves++;
@@ -149,7 +149,10 @@ internal sealed class GroupChecker
 
         partition.LastAssignedNs = own.AssignedNs;
         partition.LastAssignedTo = e.Member;
-        partition.Holdings[e.Member] = own;
+        if (own.ReleasedNs is null)
+        {
+            partition.Holdings[e.Member] = own;
+        }
     }
 
     private void Process(GroupEvent e)
@@ -184,7 +187,7 @@ internal sealed class GroupChecker
 
         holding.Next = e.Offset + 1;
         long runningSinceNs = Math.Max(holding.AssignedNs, Member(e.Member).ResumedNs); // a paused member detects no loss
-        if (holding.IsDoubtful && e.Ns - runningSinceNs > _options.HeartbeatNs)
+        if (holding is { IsDoubtful: true, ReleasedNs: null } && e.Ns - runningSinceNs > _options.HeartbeatNs)
         {
             Own(e, partition, holding);
         }
@@ -235,7 +238,10 @@ internal sealed class GroupChecker
         }
 
         _counts.Commits++;
-        if (partition.Latest.TryGetValue(e.Member, out var own) && own.IsDoubtful && own.AssignedNs < e.InvokedNs)
+
+        // The response can follow the member's release of the partition. It then confirms only the partition's newest assignment.
+        if (partition.Latest.TryGetValue(e.Member, out var own) && own.IsDoubtful && own.AssignedNs < e.InvokedNs
+            && (own.ReleasedNs is not { } releasedNs || (e.InvokedNs < releasedNs && partition.LastAssignedNs < own.AssignedNs)))
         {
             Own(e, partition, own);
         }
@@ -339,12 +345,12 @@ internal sealed class GroupChecker
         public Dictionary<int, Holding> Latest { get; } = [];
 
         /// <summary>The member released the partition or knows that it lost it. It may still finish its current batch.</summary>
-        public void Release(int member)
+        public void Release(int member, long ns)
         {
             Holdings.Remove(member);
             if (Latest.TryGetValue(member, out var latest))
             {
-                latest.IsDoubtful = false;
+                latest.ReleasedNs ??= ns;
             }
         }
     }
@@ -379,6 +385,9 @@ internal sealed class GroupChecker
 
         /// <summary>When another member was given the partition; 0 while none was.</summary>
         public long TakenNs { get; set; }
+
+        /// <summary>When the member released the partition, or learnt that it had lost it.</summary>
+        public long? ReleasedNs { get; set; }
 
         /// <summary>True if the assignment may have ended before the member reported it.</summary>
         public bool IsDoubtful { get; set; }

@@ -106,6 +106,20 @@ public sealed class GroupCheckerTests
     }
 
     [Fact]
+    public void A_commit_confirms_an_assignment_also_if_its_response_follows_the_end_of_the_session()
+    {
+        GroupEvent[] lost =
+        [
+            At(1, 2, GroupEventKind.Assigned), At(2, 2, GroupEventKind.Killed), At(7, 1, GroupEventKind.Paused),
+            At(9, 1, GroupEventKind.Resumed), At(10, 1, GroupEventKind.Assigned), Handled(11, 1, 0), At(17, 1, GroupEventKind.Lost),
+        ];
+        GroupEvent sentInTime = Committed(18, 1, 1) with { InvokedNs = 13 * Second };
+        Clean([.. lost, sentInTime, At(19, 3, GroupEventKind.Assigned)]);
+        Found("though member 2 had the partition", [.. lost, Committed(18, 1, 1)]);
+        Found("though member 3 had the partition", [.. lost, At(12, 3, GroupEventKind.Assigned), sentInTime]);
+    }
+
+    [Fact]
     public void A_second_pause_does_not_confirm_an_assignment_announced_after_the_first()
     {
         GroupEvent[] pausedTwice =

@@ -16,8 +16,8 @@ public sealed class RebalanceStormTests
     {
         var settings = new StormSettings { Seed = 35, Time = TestEffort.Length(TimeSpan.FromSeconds(8)), NodesCount = nodes };
         using var progress = new StringWriter();
-        var (outcome, fired) = await StormRun.RunAsync(settings, progress);
-        Assert.True(outcome.IsValid, StormReport.Of(settings, outcome, fired, "the test"));
+        var (outcome, _) = await StormRun.RunAsync(settings, progress);
+        Assert.True(outcome.IsValid, outcome.ToString());
     }
 
     /// <summary>This storm fails because no member is killed in it.</summary>
