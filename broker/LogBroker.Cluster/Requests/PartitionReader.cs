@@ -105,9 +105,8 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     /// <summary>Reads again after a leadership check that started after the first read (R29).</summary>
     private async Task<FetchAttempt> FetchAfterLeadershipCheck(FetchCommand command, List<PartitionReplica> leaders)
     {
-        Task<bool[]> confirmed = Waiting.All([.. leaders.Select(l => l.ConfirmLeadership())]);
-        bool isConfirmed = await Waiting.InTime(confirmed, LeadershipChecks.TimeMax, self.Time) && confirmed.Result.All(c => c);
-        return FetchNow(command, isConfirmed);
+        bool[] confirmed = await Waiting.All([.. leaders.Select(l => l.ConfirmLeadershipInTime())]);
+        return FetchNow(command, confirmed.All(c => c));
     }
 
     /// <summary>See <see cref="IBroker.FindOffset"/>.</summary>

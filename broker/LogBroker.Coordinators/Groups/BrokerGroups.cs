@@ -242,12 +242,10 @@ internal sealed class BrokerGroups(
 
     private async ValueTask<BrokerError?> RejectIfBeyondEnd(PartitionReplica replica, TopicPartition name, long offset)
     {
-        Task<bool> confirmed = replica.ConfirmLeadership();
+        Task<bool> confirmed = replica.ConfirmLeadershipInTime();
         await threads.Until(confirmed);
         long end = replica.Log.Bounds.HighWatermark.Value;
-        return await Waiting.InTime(confirmed, LeadershipChecks.TimeMax, self.Time) && confirmed.Result && offset > end
-            ? GroupErrors.BadOffset(name, offset, end, $"is beyond its end {end}")
-            : null;
+        return confirmed.Result && offset > end ? GroupErrors.BadOffset(name, offset, end, $"is beyond its end {end}") : null;
     }
 
     /// <summary>The last stable offset of a partition that this node leads; else -1, because a follower may lag far behind.</summary>

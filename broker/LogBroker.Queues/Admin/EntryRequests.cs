@@ -65,16 +65,16 @@ internal sealed class EntryRequests(QueueNode node, QueueWorkers workers)
     /// <summary>Applies a change that fills a response, and sends that after the commit. With an error, it only sends the error.</summary>
     private static void Submit(
         PartitionReplica replica, string queue, BrokerError? error, Func<QueueMachine, QueuePeerResponse, bool> tryApply,
-        Action<QueuePeerResponse> respond) => ReplicaQueues.Post(replica, queue, partition =>
+        Action<QueuePeerResponse> respond) => ReplicaQueues.PostRequest(replica, queue, respond, partition =>
         {
-            if ((partition.Error ?? error) is { } refusal)
+            if (error is not null)
             {
-                respond(QueueCalls.ResponseOf(refusal));
+                respond(QueueCalls.ResponseOf(error));
                 return;
             }
 
             var response = new QueuePeerResponse();
-            partition.Value.Submit(
+            partition.Submit(
                 machine => tryApply(machine, response),
                 failure => respond(failure is null ? response : QueueCalls.ResponseOf(failure with { Code = ErrorCode.OutcomeUnknown })));
         });
@@ -107,12 +107,6 @@ internal sealed class EntryRequests(QueueNode node, QueueWorkers workers)
         return response.Outcomes.Count == offsets.Length;
     }
 
-    private async Task<bool> IsStillLeader(PartitionReplica replica)
-    {
-        Task<bool> check = replica.ConfirmLeadership();
-        return await Waiting.InTime(check, LeadershipChecks.TimeMax, node.Self.Time) && await check;
-    }
-
     private async Task<Result<FoundRecords>> Find(PartitionReplica replica, string queue, long[] offsets)
     {
         if (replica.Context.CheckServesAsLeader(replica.View, Epoch.None) is { } notLeader)
@@ -120,7 +114,7 @@ internal sealed class EntryRequests(QueueNode node, QueueWorkers workers)
             return notLeader; // a follower's high watermark may lag
         }
 
-        if (offsets.Any(offset => offset >= replica.Log.Bounds.HighWatermark.Value) && !await IsStillLeader(replica))
+        if (offsets.Any(offset => offset >= replica.Log.Bounds.HighWatermark.Value) && !await replica.ConfirmLeadershipInTime())
         {
             return PartitionErrors.NotYetServing(replica.Name); // a newer leader may have these records
         }

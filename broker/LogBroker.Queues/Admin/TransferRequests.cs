@@ -8,7 +8,7 @@ internal sealed class TransferRequests(QueueNode node)
 {
     /// <summary>Responds after a commit, which proves that no other leader has a newer state.</summary>
     public static void Export(PartitionReplica replica, QueuePeerRequest request, Action<QueuePeerResponse> respond) =>
-        Post(replica, request, respond, partition =>
+        ReplicaQueues.PostRequest(replica, request.Queue, respond, partition =>
         {
             var response = new QueuePeerResponse();
             partition.Submit(
@@ -35,23 +35,10 @@ internal sealed class TransferRequests(QueueNode node)
                 return;
             }
 
-            Post(replica, request, respond, partition => Add(partition, part, failure => respond(QueueCalls.ResponseOf(failure))));
+            ReplicaQueues.PostRequest(
+                replica, request.Queue, respond, partition => Add(partition, part, failure => respond(QueueCalls.ResponseOf(failure))));
         });
     }
-
-    private static void Post(
-        PartitionReplica replica, QueuePeerRequest request, Action<QueuePeerResponse> respond, Action<QueuePartition> action) =>
-        ReplicaQueues.Post(replica, request.Queue, found =>
-        {
-            if (found.IsOk)
-            {
-                action(found.Value);
-            }
-            else
-            {
-                respond(QueueCalls.ResponseOf(found.Error));
-            }
-        });
 
     private static BrokerError? Refusal(QueuePartition partition, string? problem) => problem is null
         ? null

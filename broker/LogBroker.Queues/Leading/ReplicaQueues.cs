@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Protocol.Peer.V1;
 using LogBroker.Storage;
 
 namespace LogBroker.Queues;
@@ -25,6 +26,21 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
     /// <summary>Runs an action on the replica's loop, with a queue's partition or the reason why it is not here. Any thread.</summary>
     public static void Post(PartitionReplica replica, string queue, Action<Result<QueuePartition>> action) =>
         replica.Post(() => action(Of(replica)?.Wake(queue) ?? QueueErrors.DoesNotRead(queue, replica.Topic.Name)));
+
+    /// <summary>Like <see cref="Post"/>, for a request: if the queue's partition is not found, it responds with the error.</summary>
+    public static void PostRequest(
+        PartitionReplica replica, string queue, Action<QueuePeerResponse> respond, Action<QueuePartition> action) =>
+        Post(replica, queue, found =>
+        {
+            if (found.IsOk)
+            {
+                action(found.Value);
+            }
+            else
+            {
+                respond(QueueCalls.ResponseOf(found.Error));
+            }
+        });
 
     /// <summary>Like <see cref="Post"/>, for an action that only reads. It runs once the state is loaded, or known to be stuck.</summary>
     public static void Inspect(PartitionReplica replica, string queue, Action<Result<QueuePartition>> read) => Post(replica, queue, found =>

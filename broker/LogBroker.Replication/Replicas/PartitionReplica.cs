@@ -244,6 +244,13 @@ internal sealed class PartitionReplica
     /// <summary>Returns true once leadership is confirmed, false if this replica is no longer the leader. Any thread.</summary>
     public Task<bool> ConfirmLeadership() => _checks.Request();
 
+    /// <summary>Like <see cref="ConfirmLeadership()"/>, but also false after <see cref="LeadershipChecks.TimeMax"/>.</summary>
+    public async Task<bool> ConfirmLeadershipInTime()
+    {
+        Task<bool> check = ConfirmLeadership();
+        return await Waiting.InTime(check, LeadershipChecks.TimeMax, Self.Time) && check.Result;
+    }
+
     /// <summary>Confirms leadership, and reports the result to a callback. Partition loop only.</summary>
     public void ConfirmLeadership(Action<bool> done) => _checks.Request(done);
 
