@@ -290,13 +290,18 @@ internal sealed class BackupLeader : LeaderWork
 
     private async Task<bool> TryUpload()
     {
-        if (MustBeginAgain(_state!))
+        if (_state!.Id == 0 && !Replica.Context.IsMetadata && !await FirstUpload.MayBegin())
+        {
+            return false;
+        }
+
+        if (MustBeginAgain(_state))
         {
             await BeginAgain();
             return true;
         }
 
-        State state = _state = _state! with { Target = _state.Target ?? _uploader.Limit };
+        State state = _state = _state with { Target = _state.Target ?? _uploader.Limit };
         if (await _uploader.TryUpload(PrefixOf(state), state.Chain.End, replacedBytes: 0, next => IsPart(state, next)) is not { } stored)
         {
             return false;

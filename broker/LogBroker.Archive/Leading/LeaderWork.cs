@@ -23,6 +23,8 @@ internal abstract class LeaderWork(ArchiveNode node, PartitionReplica replica) :
 
     protected LogHistory History { get; } = new(replica);
 
+    protected FirstUpload FirstUpload { get; } = new(node);
+
     protected bool MayDelete => Node.NowMs >= Volatile.Read(ref _deletesAtMs);
 
     /// <summary>Describes the partition without waiting. Any thread.</summary>

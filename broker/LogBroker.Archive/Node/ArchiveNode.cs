@@ -34,6 +34,8 @@ internal sealed class ArchiveNode(
     public ClusterStore Store { get; } =
         new(env.Self, settings, cluster, directory, new StoreNotes(env.Logs, settings.Url), new ArchiveCounters(env.Metrics.Meter));
 
+    public MetadataBackup MetadataBackup => LazyInitializer.EnsureInitialized(ref field, () => new MetadataBackup(Self, Store));
+
     /// <summary>The bytes of objects in memory (A1).</summary>
     public Budget Uploads { get; } = new(settings.UploadBytesMax);
 

@@ -400,7 +400,7 @@ internal sealed class TieredLeader : LeaderWork
             await _uploader.ContinueAt(missing);
         }
 
-        if (!IsUploadDue)
+        if (!IsUploadDue || (chain.LastOwn is null && !await FirstUpload.MayBegin()))
         {
             return false;
         }

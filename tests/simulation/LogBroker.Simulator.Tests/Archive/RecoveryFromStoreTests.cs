@@ -105,6 +105,49 @@ public sealed class RecoveryFromStoreTests
         s.Until(() => s.Status(Table) is { ArchivedEndOffset: 2, Problem: "" });
     }
 
+    /// <summary>The recovery took the topic for one without objects, and gave the offsets of stored records to new ones.</summary>
+    [Theory]
+    [InlineData("retention.ms=-1", Kept)]
+    [InlineData("retention.ms=-1", "cleanup.policy=compact")]
+    [InlineData(null, Kept)]
+    [InlineData(null, "cleanup.policy=compact")]
+    public void A26_NoObjectIsStoredThatARecoveryWouldNotFind(string? createdWith, string stored)
+    {
+        using var s = new ArchiveScript(objects: new(StringComparer.Ordinal));
+        void Create(string config) => s.Script.Request(b => b.CreateTopic(
+            new CreateTopicCommand(T.Topic, 1, 3, Pairs(config), T.Topic, false), default));
+        if (createdWith is not null)
+        {
+            Create(createdWith);
+        }
+
+        s.Until(() => s.Cluster.Registered.Count() == 3);
+        s.Until(() => s.Status(ClusterLog) is { IsListed: true } log && log.ArchivedEndOffset == log.HighWatermark);
+        s.Script.Node(1).Kill(LossMode.LoseUnsynced);
+        string metadata = $"/{MetadataPartition.TopicId}/";
+        s.Store.Refuses = (operation, key) => operation == "put" && key.Contains(metadata, StringComparison.Ordinal);
+        if (createdWith is null)
+        {
+            Create(stored);
+        }
+        else
+        {
+            s.Until(() => s.Alter(stored).IsOk);
+        }
+
+        s.Write(T, 5, i => $"key {i}");
+        s.Script.Run(30_000);
+        s.Until(() => s.Status(T).Problem.Contains("waits until the backup of the metadata", StringComparison.Ordinal));
+        Assert.DoesNotContain(s.Store.Objects.Keys, key => key.Contains(s.FolderOf(T.Topic), StringComparison.Ordinal));
+
+        s.Store.Refuses = null;
+        s.Until(() => s.Status(T).ArchivedEndOffset == 5);
+        KillAll(s, survivors: 1);
+        Request(s);
+        s.Script.Node(1).Start();
+        Assert.Equal(Range(0, 5), s.Offsets(T));
+    }
+
     [Fact]
     public void A21_ARecoveryWaitsForAnUnavailableStore()
     {
