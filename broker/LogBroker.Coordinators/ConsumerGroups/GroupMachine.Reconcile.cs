@@ -152,6 +152,7 @@ public sealed partial class GroupMachine
 
         AssignFreePartitions(member);
         member.MoveTo(_targetEpoch);
+        HighestMemberEpoch = Math.Max(HighestMemberEpoch, _targetEpoch);
     }
 
     private void AssignFreePartitions(GroupMember member)

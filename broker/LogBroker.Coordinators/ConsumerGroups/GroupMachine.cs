@@ -57,6 +57,7 @@ public sealed partial class GroupMachine
         _group = groupId;
         _limits = limits;
         Replay(records);
+        HighestMemberEpoch = _epoch;
     }
 
     /// <summary>The group's id.</summary>
@@ -91,6 +92,9 @@ public sealed partial class GroupMachine
     /// </summary>
     internal bool CanBecomeClassic => _members.Values.FirstOrDefault() is { Epoch: > 0 } first
         && _members.Values.All(member => member is { IsClassic: true, HasRequest: false } && member.Epoch == first.Epoch);
+
+    /// <summary>No member, present or former, has had a higher epoch. It is not stored, so it starts at the group's epoch.</summary>
+    internal int HighestMemberEpoch { get; private set; }
 
     /// <summary>Times that the target has changed since this coordinator took over.</summary>
     public long Rebalances { get; private set; }

@@ -121,8 +121,7 @@ internal sealed class ClassicMembers(
 
         GroupMetadataValue record = machine.RecordAt(self.WallClockMs);
         GroupTopic[] topics = groups.TopicsOf(machine);
-        var change = new CoordinatorWrite(
-            group, [new RecordToWrite(ClassicRecord.Key(group.Id), ClassicRecord.Value(record)), .. group.RecordsOfClassicTopics(topics)])
+        var change = new CoordinatorWrite(group, group.ClassicRecords(record, topics))
         {
             Apply = () => group.EmptySinceMs = self.WallClockMs,
         };
@@ -133,7 +132,7 @@ internal sealed class ClassicMembers(
             return;
         }
 
-        (group.ClassicRecord, group.ClassicTopics) = (record, topics);
+        group.OnClassicWritten(record, topics);
     }
 
     /// <summary>

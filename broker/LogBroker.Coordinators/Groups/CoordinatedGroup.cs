@@ -66,11 +66,14 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
     /// <summary>The topics that members subscribe to, as they were last stored.</summary>
     public IReadOnlyList<GroupTopic> StoredTopics => MembersCount == 0 ? [] : Classic is null ? Machine.SubscribedTopics : ClassicTopics;
 
-    /// <summary>The record that makes <see cref="ClassicTopics"/> these topics, unless they are already.</summary>
-    public RecordToWrite[] RecordsOfClassicTopics(IReadOnlyList<GroupTopic> topics)
+    /// <summary>The records that store it as a classic group. Call <see cref="OnClassicWritten"/> once they are submitted.</summary>
+    public RecordToWrite[] ClassicRecords(GroupMetadataValue record, IReadOnlyList<GroupTopic> topics) =>
+        [new(Coordinators.ClassicRecord.Key(Id), Coordinators.ClassicRecord.Value(record)), .. RecordsOfClassicTopics(topics)];
+
+    public void OnClassicWritten(GroupMetadataValue? record, IReadOnlyList<GroupTopic> topics)
     {
-        GroupRecord record = topics.Count == 0 ? new GroupRecord.Tombstone(Id, 4, "") : new GroupRecord.SubscribedTopicsRecord(Id, topics);
-        return topics.SequenceEqual(ClassicTopics) ? [] : [new RecordToWrite(record.WriteKey(), record.WriteValue())];
+        ClassicRecord = record;
+        ClassicTopics = topics;
     }
 
     /// <summary>Returns null if the group is empty, else an error that names its members.</summary>
@@ -185,6 +188,13 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
         }
 
         Streams.Clear();
+    }
+
+    /// <summary>The record that makes <see cref="ClassicTopics"/> these topics, unless they are already.</summary>
+    private RecordToWrite[] RecordsOfClassicTopics(IReadOnlyList<GroupTopic> topics)
+    {
+        GroupRecord record = topics.Count == 0 ? new GroupRecord.Tombstone(Id, 4, "") : new GroupRecord.SubscribedTopicsRecord(Id, topics);
+        return topics.SequenceEqual(ClassicTopics) ? [] : [new RecordToWrite(record.WriteKey(), record.WriteValue())];
     }
 
     private KafkaError ValidateEpoch(ClassicCommit commit, IEnumerable<PartitionId> partitions)

@@ -5,7 +5,7 @@ namespace LogBroker.Coordinators;
 
 /// <summary>
 /// Converts groups between the classic and the consumer protocol. One batch deletes the old records and writes the new ones. The generation
-/// or epoch keeps counting up, so no number is reused. Used only from the partition's loop.
+/// or epoch continues after the highest that a member has had. Used only from the partition's loop.
 /// </summary>
 internal sealed class GroupProtocolConverter(LocalNode self, CoordinatorRuntime runtime, ServedGroups groups)
 {
@@ -20,9 +20,9 @@ internal sealed class GroupProtocolConverter(LocalNode self, CoordinatorRuntime 
         var record = new GroupMetadataValue { Generation = group.Machine.Epoch };
         if (group.Machine.Epoch > 0)
         {
-            BrokerError? error = Write(group, [new RecordToWrite(ClassicRecord.Key(group.Id), ClassicRecord.Value(record))]);
+            BrokerError? error = Write(group, group.ClassicRecords(record, []));
             Invariant.Require(error is null); // a few short records fit into any batch
-            group.ClassicRecord = record;
+            group.OnClassicWritten(record, []);
             group.Machine = new GroupMachine(group.Id, groups.Limits, []);
         }
 
@@ -40,13 +40,13 @@ internal sealed class GroupProtocolConverter(LocalNode self, CoordinatorRuntime 
         int formerEpoch = group.Machine.Find(record.Members[0].MemberId)!.Epoch;
         var classic = new ClassicGroupMachine(group.Id, groups.Limits, record, formerEpoch);
         GroupTopic[] topics = groups.TopicsOf(classic);
-        RecordToWrite stored = new(ClassicRecord.Key(group.Id), ClassicRecord.Value(record));
-        if (Write(group, [stored, .. group.RecordsOfClassicTopics(topics)]) is not null)
+        if (Write(group, group.ClassicRecords(record, topics)) is not null)
         {
             return false;
         }
 
-        (group.Classic, group.ClassicRecord, group.ClassicTopics) = (classic, record, topics);
+        group.Classic = classic;
+        group.OnClassicWritten(record, topics);
         group.Machine = new GroupMachine(group.Id, groups.Limits, []);
 
         // The messages of earlier changes still need their streams.
@@ -85,7 +85,7 @@ internal sealed class GroupProtocolConverter(LocalNode self, CoordinatorRuntime 
         }
 
         group.Classic = null;
-        (group.ClassicRecord, group.ClassicTopics) = (null, []);
+        group.OnClassicWritten(null, []);
         group.Machine = new GroupMachine(group.Id, groups.Limits, records);
         return null;
     }
@@ -99,7 +99,7 @@ internal sealed class GroupProtocolConverter(LocalNode self, CoordinatorRuntime 
         return protocol is null ? null : new GroupMetadataValue
         {
             ProtocolType = ConsumerProtocol.Type,
-            Generation = machine.Epoch,
+            Generation = machine.HighestMemberEpoch,
             Protocol = protocol,
             Leader = null,
             CurrentStateTimestamp = self.WallClockMs,

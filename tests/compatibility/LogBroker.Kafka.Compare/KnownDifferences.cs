@@ -90,8 +90,7 @@ internal static class KnownDifferences
         new(@"a long regular expression: ", "the limit keeps one member from stalling all groups of its coordinator"),
         new(@"^conversions .*sticky: a visitor joins: ", "the coordinator does the job of a standard assignor without its user data"),
         new(@"^conversions .*must rejoin: .*IllegalGeneration \| RebalanceInProgress$",
-            "members keep their epoch until they rejoin, so that their commits stay valid"),
-        new(@"^conversions .*leads the group again: .*GenerationId: 3 \| 4$", "the visitor's leave takes an epoch, which is not reused"),
+            "after IllegalGeneration a client drops its partitions without a commit, and repeats records"),
 
         // The cluster.
         new(@"^cluster .*the quorum.*(Listeners|ReplicaDirectoryId)", "the controller has no port of its own for clients"),

@@ -85,11 +85,30 @@ public sealed class MixedGroupTests
         }
 
         Assert.Equal(GroupKind.Classic, (await Describe(broker)).Kafka.Kind);
-        Assert.Equal(restarts ? KafkaError.IllegalGeneration : KafkaError.None, await ClassicTester.Run(broker, a.Commit(a.Holds[0], 1)));
+        Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, a.Commit(a.Holds[0], 1)));
         int mixedEpoch = a.Generation;
         Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, a.Join(4)));
-        Assert.Equal(mixedEpoch + 2, a.Generation); // the visitor's leave took a number
+        Assert.Equal(mixedEpoch + 1, a.Generation);
         Assert.Equal(0, await Settle(broker, [a]));
+    }
+
+    [Fact]
+    public async Task AMemberThatMissedAVisitCanCommitAndDoesNotGetTheVisitorsEpoch()
+    {
+        await using TestBroker broker = await ClassicTester.Open(Group);
+        var a = new ClassicClient(broker.Broker.Groups, Group, "a");
+        Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, a.Join(4)));
+        TestMember visitor = JoinOther(broker, "visitor");
+        broker.Pump();
+        int visitorsEpoch = (await Describe(broker)).Epoch;
+        Assert.Null(await visitor.Leave());
+        broker.Time.Advance(TimeSpan.FromMilliseconds(50));
+        broker.Pump();
+
+        Assert.Equal(GroupKind.Classic, (await Describe(broker)).Kafka.Kind);
+        Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, a.Commit(a.Holds[0], 1)));
+        Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, a.Join(4)));
+        Assert.Equal(visitorsEpoch + 1, a.Generation);
     }
 
     [Fact]
