@@ -13,7 +13,7 @@ internal sealed class ClassicMembers(
     private static readonly ClassicEvent TimePassed = new ClassicEvent.TimePassed();
 
     private readonly ClassicEffects _effects = new();
-    private readonly Dictionary<long, (string Group, Action<ClassicResponse> Reply)> _pending = [];
+    private readonly Dictionary<long, PendingRequest> _pending = [];
     private readonly IssuedMemberIds _issuedIds = new(idBudget, id => groups.Find(id.Group)?.Classic?.IsPending(id.Member) == true);
     private long _lastRequestId;
 
@@ -27,7 +27,7 @@ internal sealed class ClassicMembers(
         }
 
         long requestId = ++_lastRequestId;
-        _pending.Add(requestId, (group.Id, response));
+        _pending.Add(requestId, new PendingRequest(group.Id, response));
         ClassicEvent input = request(requestId);
         Dispatch(group, input);
         if (input is ClassicEvent.Joined joined && group.Classic.IsPending(joined.NewId))
@@ -50,7 +50,8 @@ internal sealed class ClassicMembers(
         BrokerError? error = kinds.BecomeConsumer(group);
         if (error is null)
         {
-            FailAll(id => id == group.Id, _ => KafkaError.RebalanceInProgress);
+            // A member that was removed must learn that, because this error would let it keep its partitions.
+            FailAll(request => request.Group == group.Id && !request.IsRefused, _ => KafkaError.RebalanceInProgress);
         }
 
         return error;
@@ -109,6 +110,14 @@ internal sealed class ClassicMembers(
         runtime.WakeAt(group.WakeAtMs);
         runtime.HasUnpublishedChanges = true;
         ClassicResponse[] responses = [.. _effects.Responses];
+        foreach (ClassicResponse response in responses)
+        {
+            if (response is ClassicResponse.Code { Error: not KafkaError.None } && _pending.TryGetValue(response.RequestId, out var call))
+            {
+                call.IsRefused = true;
+            }
+        }
+
         if (!_effects.MustWriteRecord)
         {
             if (responses.Length > 0)
@@ -143,17 +152,16 @@ internal sealed class ClassicMembers(
     {
         GroupLog.GroupTooLarge(self.Log, group.Id, error.Message);
         group.Classic = new ClassicGroupMachine(group.Id, groups.Limits, group.ClassicRecord ?? new GroupMetadataValue());
-        FailAll(id => id == group.Id, _ => KafkaError.Unknown);
+        FailAll(request => request.Group == group.Id, _ => KafkaError.Unknown);
         Dispatch(group, TimePassed);
     }
 
-    private void FailAll(Func<string, bool> matches, Func<string, KafkaError> error)
+    private void FailAll(Func<PendingRequest, bool> matches, Func<string, KafkaError> error)
     {
-        foreach ((long requestId, (string group, Action<ClassicResponse> response)) in _pending.Where(a => matches(a.Value.Group))
-            .ToArray())
+        foreach ((long requestId, PendingRequest request) in _pending.Where(a => matches(a.Value)).ToArray())
         {
             _pending.Remove(requestId);
-            response(new ClassicResponse.Code(requestId, error(group)));
+            request.Reply(new ClassicResponse.Code(requestId, error(request.Group)));
         }
     }
 
@@ -161,10 +169,16 @@ internal sealed class ClassicMembers(
     {
         foreach (ClassicResponse response in responses)
         {
-            if (_pending.Remove(response.RequestId, out (string Group, Action<ClassicResponse> Reply) waiting))
+            if (_pending.Remove(response.RequestId, out PendingRequest? waiting))
             {
                 waiting.Reply(response);
             }
         }
+    }
+
+    private sealed record PendingRequest(string Group, Action<ClassicResponse> Reply)
+    {
+        /// <summary>True once the group has responded with an error, which only waits for a commit.</summary>
+        public bool IsRefused { get; set; }
     }
 }

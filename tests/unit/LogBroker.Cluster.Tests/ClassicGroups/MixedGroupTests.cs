@@ -112,6 +112,18 @@ public sealed class MixedGroupTests
     }
 
     [Fact]
+    public async Task ARemovedMemberLearnsThatAlsoIfTheGroupIsConvertedBeforeTheCommit()
+    {
+        await using TestBroker broker = await ClassicTester.Open(Group);
+        var a = new ClassicClient(broker.Broker.Groups, Group, "a");
+        Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, a.Join(4)));
+        _ = broker.Broker.Groups.Classic.Leave(Group, [a.Identity], CancellationToken.None).AsTask();
+        Task<KafkaError> heartbeat = a.Beat();
+        JoinOther(broker, "visitor");
+        Assert.Equal(KafkaError.UnknownMemberId, await ClassicTester.Run(broker, heartbeat));
+    }
+
+    [Fact]
     public async Task AGroupWhoseOwnAssignorSendsDataIsNotConverted()
     {
         await using TestBroker broker = await ClassicTester.Open(Group);
