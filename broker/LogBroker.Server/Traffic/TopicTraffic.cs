@@ -95,6 +95,7 @@ internal sealed class TopicTraffic(long startedMs)
                 RecordsOut = (_totals.RecordsOut - before.RecordsOut) / seconds,
                 BytesOut = (_totals.BytesOut - before.BytesOut) / seconds,
                 Produces = _totals.BytesIn > 0,
+                Consumes = _totals.BytesOut > 0,
             };
         }
     }

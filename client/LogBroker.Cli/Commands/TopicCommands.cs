@@ -13,6 +13,7 @@ internal static class TopicCommands
         CreateTopic(),
         List(),
         Describe(),
+        TopicClientsCommand.Create(),
         TopicAlterCommands.Alter(),
         TopicAlterCommands.AddPartitions(),
         TopicCopyCommand.Create(),
