@@ -68,6 +68,8 @@ internal static class ClusterMethods
     public static Method<ListConfigRequest, ListConfigResponse> ListConfig => Of(ref field, Service);
     public static Method<ListDefaultsRequest, ListDefaultsResponse> ListDefaults => Of(ref field, Service);
     public static Method<UpdateDefaultsRequest, UpdateDefaultsResponse> UpdateDefaults => Of(ref field, Service);
+    public static Method<ListLimitsRequest, ListLimitsResponse> ListLimits => Of(ref field, Service);
+    public static Method<SetLimitsRequest, SetLimitsResponse> SetLimits => Of(ref field, Service);
     public static Method<ListNodesRequest, ListNodesResponse> ListNodes => Of(ref field, Service);
     public static Method<ListClusterPartitionsRequest, ListClusterPartitionsResponse> ListClusterPartitions => Of(ref field, Service);
     public static Method<TransferLeaderRequest, TransferLeaderResponse> TransferLeader => Of(ref field, Service);

@@ -39,6 +39,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     private readonly NodeGauges _gauges;
     private readonly NodeTicks _ticks;
     private readonly QueueGauges _queueGauges;
+    private readonly LimitGauges _limitGauges;
     private IDisposable? _ticker;
 
     internal Broker(
@@ -99,6 +100,12 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _messages.On<LoadsQuery>(loads.Respond);
         _messages.On<LoadsReport>(loads.OnResponse);
         _messages.On<VotersReport>((_, report) => completed.OnReported(report.Outcomes));
+
+        // Limits for prefixes of topic names.
+        var prefixSizes = new PrefixSizes(cluster, loads);
+        var byteLimits = new ByteLimits(self, threads, cluster, prefixSizes);
+        TopicLimits = new LimitCommands(cluster, controller, Features, _topics, prefixSizes);
+        _limitGauges = new LimitGauges(metrics.Meter, cluster, prefixSizes);
 
         // Consumer groups.
         CoordinatorTopic offsetsTopic = TopicOf(OffsetsTopic.Plan(settings.Groups));
@@ -177,9 +184,9 @@ public sealed class Broker : IBroker, IAsyncDisposable
         Plugins.Add(new ScrubBeforeRemoval(scrubParts, scrubs));
 
         // Requests of clients, and those that other nodes forward.
-        var imports = new MirrorImports(cluster, env.Budget, barrier);
+        var imports = new MirrorImports(cluster, env.Budget, barrier, byteLimits);
         IRecordChecks? recordChecks = settings.CreateRecordChecks?.Invoke(this);
-        _writer = new PartitionWriter(env.Refusals, _changes, cluster, barrier, imports, Schemas, recordChecks);
+        _writer = new PartitionWriter(env.Refusals, _changes, cluster, barrier, imports, Schemas, recordChecks, byteLimits);
         _reader = new PartitionReader(self, peers, threads, _changes, cluster);
         _lookup = new PartitionLookup(peers, cluster, watches);
         _tables = new TableReader(tables, _changes, cluster);
@@ -203,7 +210,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         }
 
         _ticks.Add(replicas.Tick, TickPlugins, replicas.Maintain, scrubs.Tick, defaults.Tick, () => clockFile.Tick(self, threads));
-        _ticks.Add(deadLetterTopics.Tick);
+        _ticks.Add(deadLetterTopics.Tick, byteLimits.Tick);
 
         CoordinatorTopic TopicOf(CoordinatorTopicPlan plan) => new(self, plan, peers, cluster, controller, _topics, watches);
     }
@@ -315,6 +322,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         }
 
         _gauges.Observe();
+        _limitGauges.Observe();
         _ticker = Threads.StartTicks(_env.Self.Time, _ticks.Interval, _ticks.Tick);
         return null;
     }
@@ -381,6 +389,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public int ReplicationFactorDefault => ReplicationFactors.Default(Cluster.NodeCount);
 
     public IDefaults Defaults { get; }
+
+    public ITopicLimits TopicLimits { get; }
 
     public NodeId Controller => Cluster.Controller;
 

@@ -173,6 +173,9 @@ public interface IBroker
     /// <summary>The cluster's defaults for topics, offsets and transactional ids.</summary>
     IDefaults Defaults { get; }
 
+    /// <summary>The limits for prefixes of topic names.</summary>
+    ITopicLimits TopicLimits { get; }
+
     /// <summary>The replication factor of a new topic that does not specify one.</summary>
     int ReplicationFactorDefault { get; }
 }

@@ -48,6 +48,7 @@ internal sealed class CommandTree
         Root.Subcommands.Add(UserCommands.Create());
         Root.Subcommands.Add(AclCommands.Create());
         Root.Subcommands.Add(QuotaCommands.Create());
+        Root.Subcommands.Add(LimitCommands.Create());
         Root.Subcommands.Add(DevCommands.Create());
         Root.Subcommands.Add(ConfigCommands.Create());
         Root.Subcommands.Add(StorageCommands.Create());

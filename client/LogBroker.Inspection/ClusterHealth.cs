@@ -55,7 +55,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         [
             .. ForeignNodes(view).Concat(OfflinePartitions.Findings(view)).Concat(view.IsFormed ? FormedFindings(view) : NotFormed(view))
                 .Concat(Disks(view)).Concat(Drains(view)).Concat(Removals(view)).Concat(EvenReplicas(view)).Concat(DifferingSettings(view))
-                .Concat(RetentionWaits(view)).OrderByDescending(f => f.Severity),
+                .Concat(RetentionWaits(view)).Concat(FullPrefixes(view)).OrderByDescending(f => f.Severity),
         ];
         return new ClusterHealth(findings, SummaryOf(view, findings));
     }
@@ -232,11 +232,16 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
             view.Nodes.Count == 1 ? p.Sentence : $"node {n.NodeId}: {p.Sentence}",
             p.Command)));
 
-    /// <summary>Takes the controller's comparison if it has responded, because the metadata of other nodes may be older.</summary>
+    /// <summary>The controller's status if it has responded, because the metadata of other nodes may be older.</summary>
+    private static ClusterStatus? NewestStatus(SurveyView view) =>
+        view.Nodes.Where(n => n.Status is not null).MaxBy(n => n.NodeId == view.ControllerNodeId)?.Status;
+
+    private static IEnumerable<ClusterFinding> FullPrefixes(SurveyView view) => (NewestStatus(view)?.LimitWarnings ?? [])
+        .Select(sentence => new ClusterFinding(Severity.Warning, sentence, "logbroker limit list") { AllowsRollingRestart = true });
+
     private static IEnumerable<ClusterFinding> DifferingSettings(SurveyView view)
     {
-        NodeView? source = view.Nodes.Where(n => n.Status is not null).MaxBy(n => n.NodeId == view.ControllerNodeId);
-        foreach (string sentence in source?.Status!.DifferingSettings ?? [])
+        foreach (string sentence in NewestStatus(view)?.DifferingSettings ?? [])
         {
             yield return new ClusterFinding(Severity.Warning, sentence, "logbroker config list") { AllowsRollingRestart = true };
         }

@@ -135,6 +135,26 @@ groups:
           description: >-
             Enlarge the disk, shorten retention.ms or retention.bytes of a topic, or run "logbroker topic trim". No restart is needed.
 
+      - alert: LogBrokerPrefixFull
+        expr: max by (job, prefix) (logbroker_prefix_bytes > logbroker_prefix_limit_bytes)
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The topics with prefix {{ $labels.prefix }} are above their limit of bytes, and producers are refused."
+          description: >-
+            Shorten their retention, run "logbroker topic trim", or raise the limit with "logbroker limit set".
+
+      - alert: LogBrokerPrefixNearlyFull
+        expr: max by (job, prefix) (logbroker_prefix_bytes / logbroker_prefix_limit_bytes) > 0.8
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The topics with prefix {{ $labels.prefix }} use more than 80 % of their limit of bytes."
+          description: >-
+            Above the limit, their producers are refused. See "logbroker limit list".
+
       - alert: LogBrokerClockIsOff
         expr: abs(logbroker_clock_offset_seconds) > 0
         for: 5m

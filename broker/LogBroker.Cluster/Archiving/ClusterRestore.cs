@@ -205,6 +205,7 @@ internal sealed class ClusterRestore(
             }
 
             error ??= await queueRestore.RemoveMissingTopics() ?? await commits.AddSchemas() ?? await commits.AddAccess();
+            error ??= await commits.AddLimits();
         }
 
         error ??= await commits.Finish(request.TakeOver);

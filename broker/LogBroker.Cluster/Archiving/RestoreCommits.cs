@@ -88,6 +88,19 @@ internal sealed class RestoreCommits(
         return error;
     }
 
+    /// <summary>Adds the limits of prefixes. A prefix that has limits in this cluster keeps them.</summary>
+    public Task<BrokerError?> AddLimits() => Change(async () =>
+    {
+        MetadataRecord[] missing =
+        [
+            .. source.State.TopicLimits.All.Where(limits => State.TopicLimits.Find(limits.Prefix) is null)
+                .Select(limits => new MetadataRecord.LimitsSet(limits)),
+        ];
+        return missing.Length == 0
+            ? null
+            : await node.Features.CommitUnderLock(ClusterFeature.PrefixLimits) ?? await controller.CommitAndHost(missing);
+    });
+
     public Task<BrokerError?> Finish(bool takesOver) => Change(async () =>
     {
         RestoreProgress progress = State.Archive.Restore!.Clone();

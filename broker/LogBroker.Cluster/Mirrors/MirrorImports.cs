@@ -6,7 +6,7 @@ namespace LogBroker.Cluster;
 /// Validates and converts imported batches on the caller's thread. They then wait at the <see cref="MetadataBarrier"/>, so that a leader
 /// which has not heard of a promotion yet writes nothing. The caller does not wait, and its imports keep their order. Thread-safe.
 /// </summary>
-internal sealed class MirrorImports(ClusterView cluster, ProduceBudget budget, MetadataBarrier barrier)
+internal sealed class MirrorImports(ClusterView cluster, ProduceBudget budget, MetadataBarrier barrier, ByteLimits byteLimits)
 {
     /// <summary>Takes ownership of the batches, and calls back exactly once.</summary>
     public void Import(ProduceCommand command, BatchBuffer batches, IProduceCallback callback)
@@ -26,7 +26,13 @@ internal sealed class MirrorImports(ClusterView cluster, ProduceBudget budget, M
         {
             budget.Return(converted.Length); // the partition's queue reserves its own
             BrokerError? notHosted = cluster.Find(command.Partition, out HostedPartition partition);
-            if ((error ?? notHosted ?? MirrorErrors.CheckSource(cluster, command.Partition.Topic, command.Import.Source)) is { } refused)
+            BrokerError? refused = error ?? notHosted ?? MirrorErrors.CheckSource(cluster, command.Partition.Topic, command.Import.Source);
+            if (import.Value.Records > 0) // a forced promotion imports only a gap, and no limit may stop it
+            {
+                refused ??= byteLimits.Refusal(partition.Replica!);
+            }
+
+            if (refused is not null)
             {
                 converted.Return();
                 Refuse(refused, command, callback);

@@ -8,7 +8,7 @@ namespace LogBroker.Cluster;
 /// </summary>
 internal sealed class PartitionWriter(
     EarlierRefusals refusals, ChangeLock changes, ClusterView cluster, MetadataBarrier barrier, MirrorImports imports,
-    ISchemas schemas, IRecordChecks? recordChecks)
+    ISchemas schemas, IRecordChecks? recordChecks, ByteLimits byteLimits)
 {
     private Func<ProduceCommand, BatchBuffer, IProduceCallback, ValueTask>? _checkAgain;
 
@@ -67,7 +67,8 @@ internal sealed class PartitionWriter(
     private ValueTask Route(in ProduceCommand command, BatchBuffer batch, IProduceCallback callback, BrokerError? validationError)
     {
         HostedPartition partition = null!;
-        BrokerError? error = Check(command) ?? cluster.Find(command.Partition, out partition) ?? validationError;
+        BrokerError? error = Check(command) ?? cluster.Find(command.Partition, out partition) ?? validationError
+            ?? byteLimits.Refusal(partition.Replica!);
         if (error is not null)
         {
             Refuse(error, command, batch, callback);

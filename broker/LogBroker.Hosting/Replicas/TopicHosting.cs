@@ -77,6 +77,7 @@ internal sealed class TopicHosting(
     private void Publish()
     {
         cluster.Queues = cluster.Metadata.State.Queues;
+        cluster.TopicLimits = cluster.Metadata.State.TopicLimits;
         cluster.AppliedOffset = cluster.Metadata.Applied;
         foreach (var plugin in plugins)
         {

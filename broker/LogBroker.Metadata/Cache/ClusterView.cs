@@ -62,6 +62,9 @@ internal sealed class ClusterView(NodeDefaults ownDefaults)
     /// <summary>The definitions of queues. Published after their topics, and before <see cref="AppliedOffset"/>.</summary>
     public QueueCatalog Queues { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = QueueCatalog.Empty;
 
+    /// <summary>The limits for prefixes of topic names.</summary>
+    public LimitCatalog TopicLimits { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = LimitCatalog.Empty;
+
     /// <summary>The defaults in this node's configuration.</summary>
     public NodeDefaults OwnDefaults { get; } = ownDefaults;
 

@@ -43,9 +43,15 @@ internal static class DefaultsChecks
         }
 
         var after = new EffectiveDefaults(next, own);
-        return TopicConfigKeys.Resolve(after.Values.Topic, new Dictionary<string, string>()).Error is { } contradiction
-            ? contradiction
-            : new DefaultsPlan(state.Defaults, after, [.. Affected(state.Catalog, after)]);
+        if (TopicConfigKeys.Resolve(after.Values.Topic, new Dictionary<string, string>()).Error is { } contradiction)
+        {
+            return contradiction;
+        }
+
+        BrokerError? violation = state.Catalog.Topics
+            .Select(topic => state.TopicLimits.CheckConfig(topic, after.ConfigOf(topic.Name, topic.Overrides)))
+            .FirstOrDefault(error => error is not null);
+        return violation is null ? new DefaultsPlan(state.Defaults, after, [.. Affected(state.Catalog, after)]) : violation;
     }
 
     private static Result<string> Normalize(string name, string text, bool hasArchive)

@@ -45,8 +45,16 @@ internal sealed class BrokerMoves(
         LoadResponses responses = await loads.Query(onlyMoving: false, cancellation);
         ClusterMap map = ClusterMap.Of(self, peers, cluster);
         ClusterLayout layout = map.Layout(loads.SizesFrom(responses));
-        Result<MoveDecision> decided = PartitionChanges.Plan(map, layout, request);
+        Result<MoveDecision> decided = WithinLimits(map, PartitionChanges.Plan(map, layout, request));
         return decided.IsOk ? MovePlanner.Describe(layout, decided.Value.Targets) : decided.Error;
+    }
+
+    private Result<MoveDecision> WithinLimits(ClusterMap map, Result<MoveDecision> decided)
+    {
+        BrokerError? violation = (decided.IsOk ? decided.Value.Targets : [])
+            .Select(target => cluster.TopicLimits.CheckTarget(map.Find(target.Partition).Value, target.Nodes.Count))
+            .FirstOrDefault(error => error is not null);
+        return violation ?? decided;
     }
 
     private Result<MoveDecision> Throttled(long bytesPerSecond) => bytesPerSecond < 0
@@ -73,7 +81,7 @@ internal sealed class BrokerMoves(
         {
             ClusterMap map = ClusterMap.Of(self, peers, cluster);
             ClusterLayout layout = map.Layout(loads.SizesFrom(responses));
-            Result<MoveDecision> decided = decide(map, layout);
+            Result<MoveDecision> decided = WithinLimits(map, decide(map, layout));
             return await Commit(map, decided, validateOnly) is { } error ? error : MovePlanner.Describe(layout, decided.Value.Targets);
         });
     }

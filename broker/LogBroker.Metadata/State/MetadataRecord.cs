@@ -3,6 +3,7 @@ using System.Text;
 using Google.Protobuf;
 using LogBroker.Protocol;
 using ArchiveChange = LogBroker.Protocol.Peer.V1.ArchiveChange;
+using PrefixLimitsInfo = LogBroker.Protocol.V1.PrefixLimitsInfo;
 using RegistryChange = LogBroker.Protocol.Peer.V1.RegistryChange;
 
 namespace LogBroker.Metadata;
@@ -41,6 +42,7 @@ namespace LogBroker.Metadata;
 ///  24 deletions forgotten  i64 offset
 ///  25 replica chosen       16 bytes topic id | i32 partition | i32 epoch | i64 offset at which it begins | i32 node
 ///                          | 16 bytes directory id | i64 log start | i32 last epoch | i64 reassignment id
+///  29 limits set           a PrefixLimitsInfo of limits.proto
 /// </code>
 /// A reader that finds another version or kind stops: the log was written by a newer version. Immutable.
 /// </summary>
@@ -80,6 +82,7 @@ public abstract record MetadataRecord
         SnapshotPart = 23,
         DeletionsForgotten = 24,
         ReplicaChosen = 25,
+        LimitsSet = 29,
     }
 
     /// <summary>Creates a topic.</summary>
@@ -169,6 +172,9 @@ public abstract record MetadataRecord
 
     /// <summary>Forgets the topics and schemas that were deleted before an offset.</summary>
     public sealed record DeletionsForgotten(long Before) : MetadataRecord;
+
+    /// <summary>Replaces the limits of a prefix of topic names. Empty limits remove the prefix.</summary>
+    public sealed record LimitsSet(PrefixLimits Limits) : MetadataRecord;
 
     /// <summary>Serializes the record.</summary>
     public byte[] Write()
@@ -296,6 +302,9 @@ public abstract record MetadataRecord
             case ArchiveChanged archive:
                 bytes.Write([(byte)Kind.ArchiveChanged, .. archive.Change.ToByteArray()]);
                 break;
+            case LimitsSet set:
+                bytes.Write([(byte)Kind.LimitsSet, .. set.Limits.ToMessage().ToByteArray()]);
+                break;
             case SnapshotPart part:
                 bytes.WriteByte((byte)Kind.SnapshotPart);
                 WriteInt64(bytes, part.Start.Value);
@@ -343,6 +352,8 @@ public abstract record MetadataRecord
             Kind.QueueChanged => QueueInfoCodec.Read(value[2..]),
             Kind.RegistryChanged => ReadRegistryChange(value[2..]),
             Kind.ArchiveChanged => ReadArchiveChange(value[2..]),
+            Kind.LimitsSet => ReadProtobuf(
+                value[2..], PrefixLimitsInfo.Parser, "limits", static limits => new LimitsSet(PrefixLimits.FromMessage(limits))),
             Kind.FeatureUsed => ReadFeature(ref reader, features),
             Kind kind => ReadFields(kind, ref reader),
         };

@@ -28,6 +28,7 @@ public sealed partial class MetadataState
             }),
         },
         Queues = { Queues.All.Select(queue => new Stored.Queue { Definition = QueueInfoCodec.ToWire(queue), Version = queue.Version }) },
+        PrefixLimits = { TopicLimits.All.Select(limits => limits.ToMessage()) },
         Access = _access.ToSnapshot(),
         Archive = ArchiveToSnapshot(),
         Registry = _schemas?.ToSnapshot(),
@@ -79,6 +80,7 @@ public sealed partial class MetadataState
         NextProducerId = new ProducerId(stored.NextProducerId);
         MoveBytesPerSecond = stored.MoveBytesPerSecond;
         Defaults = new EffectiveDefaults(stored.Defaults.Count > 0 ? ClusterDefaults.FromEntries(stored.Defaults) : null, ownDefaults);
+        TopicLimits = new LimitCatalog([.. stored.PrefixLimits.Select(PrefixLimits.FromMessage)]);
         LoadNodes(stored.Nodes);
         LoadTopics(stored);
         LoadArchive(stored.Archive);

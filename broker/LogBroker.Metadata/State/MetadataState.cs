@@ -38,6 +38,9 @@ public sealed partial class MetadataState(NodeDefaults ownDefaults, TopicInfo me
     /// <summary>The definitions of queues.</summary>
     internal QueueCatalog Queues { get; private set; } = QueueCatalog.Empty;
 
+    /// <summary>The limits for prefixes of topic names.</summary>
+    internal LimitCatalog TopicLimits { get; private set; } = LimitCatalog.Empty;
+
     /// <summary>The members that registered, in order of id.</summary>
     public IReadOnlyCollection<NodeRecord> Nodes => _nodes.Values;
 
@@ -131,6 +134,9 @@ public sealed partial class MetadataState(NodeDefaults ownDefaults, TopicInfo me
                 break;
             case MetadataRecord.DefaultsChanged defaults:
                 ApplyDefaults(defaults.Defaults);
+                break;
+            case MetadataRecord.LimitsSet set:
+                TopicLimits = TopicLimits.With(set.Limits);
                 break;
             case MetadataRecord.AccessChanged access:
                 _access = _access.With(access.Changes);

@@ -20,8 +20,7 @@ internal sealed class TopicCommands(
             return notReady;
         }
 
-        // Count members, not only the nodes registered so far, so that a topic created early gets all its replicas.
-        Result<TopicInfo> planned = TopicChecks.Plan(command, self.Defaults, cluster.NodeCount);
+        Result<TopicInfo> planned = Plan(command);
         if (!planned.IsOk)
         {
             return planned.Error;
@@ -37,6 +36,7 @@ internal sealed class TopicCommands(
 
             BrokerError? refusal = TopicChecks.Capacity(cluster.Hosted.PartitionCount, topic.PartitionCount)
                 ?? TopicChecks.Replicas(command.Replicas, topic.PartitionCount, topic.ReplicationFactor, IsStayingMember)
+                ?? CheckNewPartitions(topic, topic.PartitionCount)
                 ?? Unregistered(command.Replicas);
             Result<TopicInfo> admitted = refusal ?? TopicSettingEffects.Apply(topic, command.Config, self.Settings.HasArchive);
             if (!admitted.IsOk)
@@ -64,6 +64,27 @@ internal sealed class TopicCommands(
         });
         return created.IsOk && !command.ValidateOnly ? await WithLeaders(created.Value) : created;
     }
+
+    /// <summary>Returns the limit of a prefix that a new topic would break, by this node's metadata; else null. Any node.</summary>
+    public BrokerError? CheckLimits(CreateTopicCommand command) => Plan(command) is { IsOk: true, Value: var topic }
+        ? cluster.TopicLimits.CheckNewPartitions(topic, topic.PartitionCount, cluster.Hosted.Catalog)
+        : null;
+
+    /// <summary>Counts members, not only the nodes registered so far, so that a topic created early gets all its replicas.</summary>
+    private Result<TopicInfo> Plan(CreateTopicCommand command)
+    {
+        int nodes = cluster.NodeCount;
+        int replicasMin = cluster.TopicLimits.ReplicasMinOf(command.Name);
+        if (command.ReplicationFactor == 0 && replicasMin > ReplicationFactors.Default(nodes) && replicasMin <= nodes)
+        {
+            command = command with { ReplicationFactor = replicasMin };
+        }
+
+        return TopicChecks.Plan(command, self.Defaults, nodes);
+    }
+
+    private BrokerError? CheckNewPartitions(TopicInfo topic, int added) =>
+        cluster.Metadata.State.TopicLimits.CheckNewPartitions(topic, added, cluster.Metadata.State.Catalog);
 
     /// <summary>The partitions that a topic would have if it were created now, each with the node that would lead it first.</summary>
     private PartitionDescription[] PlannedPartitions(TopicInfo topic, IReadOnlyList<IReadOnlyList<NodeId>>? replicas)
@@ -203,7 +224,9 @@ internal sealed class TopicCommands(
                 return planned.Error;
             }
 
-            if (TopicChecks.CheckGaps(topic.Info, planned.Value, command.Gaps) is { } invalid)
+            BrokerError? invalid = TopicChecks.CheckGaps(topic.Info, planned.Value, command.Gaps)
+                ?? cluster.Metadata.State.TopicLimits.CheckConfig(topic.Info, planned.Value.Config);
+            if (invalid is not null)
             {
                 return invalid;
             }
@@ -250,6 +273,7 @@ internal sealed class TopicCommands(
             BrokerError? refusal = TopicChecks.CheckPartitionCount(info, partitions)
                 ?? TopicChecks.Capacity(cluster.Hosted.PartitionCount, more)
                 ?? TopicChecks.Replicas(command.Replicas, more, info.ReplicationFactor, IsStayingMember)
+                ?? CheckNewPartitions(info, more)
                 ?? Unregistered(command.Replicas)
                 ?? (more > 0 ? TooFewNodes(info) : null);
             if (refusal is not null)

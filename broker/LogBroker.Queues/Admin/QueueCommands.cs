@@ -102,6 +102,11 @@ internal sealed class QueueCommands(
             Result<QueueInfo> planned = outdated ?? await plan(current);
             string deadLetterTopic = planned.IsOk && createsDeadLetterTopic ? QueueConfig.Of(planned.Value).DeadLetterTopic : "";
             bool lacksTopic = deadLetterTopic.Length > 0 && node.Cluster.Hosted.Find(deadLetterTopic) is null;
+            if (validateOnly && lacksTopic && topics.CheckLimits(DeadLetterTopicOf(planned.Value, deadLetterTopic)) is { } violation)
+            {
+                return violation;
+            }
+
             if (!planned.IsOk || validateOnly || (ReferenceEquals(planned.Value, current) && !lacksTopic))
             {
                 return planned;

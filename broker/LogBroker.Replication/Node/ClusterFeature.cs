@@ -34,6 +34,9 @@ public readonly record struct ClusterFeature(string Name)
     /// <summary>In use once an ACL may be stored with the cluster that a mirror has copied it from.</summary>
     public static ClusterFeature MirroredAcls { get; } = new("mirrored-acls");
 
+    /// <summary>In use once a prefix of topic names has had a limit.</summary>
+    public static ClusterFeature PrefixLimits { get; } = new("prefix-limits");
+
     /// <summary>
     /// The features of 0.6.0. The handshake refuses a peer that lacks one, so nothing waits for them, and only five of them are marked
     /// as in use. Nodes of 0.6.0 need all names advertised, and ask the controller to mark the others too.
@@ -47,7 +50,7 @@ public readonly record struct ClusterFeature(string Name)
     ];
 
     /// <summary>The features that this version supports. A new one is added here.</summary>
-    public static IReadOnlyList<ClusterFeature> All { get; } = [.. Baseline, Defaults, ExpiryAndCancelling, MirroredAcls];
+    public static IReadOnlyList<ClusterFeature> All { get; } = [.. Baseline, Defaults, ExpiryAndCancelling, MirroredAcls, PrefixLimits];
 
     /// <summary>The message for a node that lacks a feature of <see cref="Baseline"/>.</summary>
     public static string UpgradeAdvice(NodeId node) =>

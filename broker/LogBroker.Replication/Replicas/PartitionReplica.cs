@@ -269,6 +269,9 @@ internal sealed class PartitionReplica
     /// <summary>Schedules retention, expiry and snapshot checks. Any thread.</summary>
     public void Maintain() => _maintenance.Request();
 
+    /// <summary>Schedules a roll of the active segment if it is larger, and then a check of retention. Any thread.</summary>
+    public void RollIfLarger(long bytes) => _maintenance.RequestRollIfLarger(bytes);
+
     /// <summary>Schedules the deletion of segments that are left before the log start. Any thread.</summary>
     public void DeleteRemainingSegments() => _maintenance.RequestDeletion();
 

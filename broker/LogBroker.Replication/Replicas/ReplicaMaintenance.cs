@@ -26,6 +26,23 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
         }
     }
 
+    /// <summary>Schedules a roll of the active segment if it is larger, followed by the maintenance. Any thread.</summary>
+    public void RequestRollIfLarger(long bytes)
+    {
+        if (replica.Log.ActiveSegmentBytes <= bytes)
+        {
+            return;
+        }
+
+        replica.Scheduler.PostMaintenance(() =>
+        {
+            if (replica.IsHealthy && replica.Log.ActiveSegmentBytes > bytes && replica.Log.TryRoll())
+            {
+                Request();
+            }
+        });
+    }
+
     /// <summary>Continues the maintenance that has waited for appends to be committed and durable.</summary>
     public void OnPoll()
     {

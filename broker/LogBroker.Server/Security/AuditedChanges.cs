@@ -36,6 +36,11 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
         "configured the cluster's defaults: "
             + string.Join(", ", change.Set.Select(set => $"{set.Key}={set.Value}").Concat(change.Unset.Select(key => $"unset {key}"))));
 
+    public async Task<BrokerError?> SetLimits(PrefixLimits limits, bool validateOnly) => Audit(
+        await broker.TopicLimits.Change(limits, validateOnly, cancellation),
+        validateOnly,
+        $"{(limits.IsEmpty ? "deleted" : "set")} the limits of prefix {limits}");
+
     public async Task<Result<TopicDescription>> AddPartitions(AddPartitionsCommand command) => Audit(
         await broker.AddPartitions(command, cancellation),
         command.ValidateOnly,

@@ -37,6 +37,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         table.Unary(ClusterMethods.TransferLeader, TransferLeader);
         table.Unary(ClusterMethods.SetNodeDraining, SetNodeDraining);
         new DefaultsMethods(broker).AddTo(table);
+        new LimitMethods(broker).AddTo(table);
         new ScrubMethods(broker).AddTo(table);
         new ReassignmentMethods(broker, _recent).AddTo(table);
         table.Unary(ClusterMethods.RecoverPartition, new RecoverPartitionMethod(broker).Handle);
@@ -155,6 +156,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         response.DifferingSettings.Add(SharedSettings.Differences([.. cluster.Nodes.Select(node => node.Registered).OfType<NodeRecord>()]));
         response.DifferingSettings.Add(broker.Defaults.Current.Warnings());
         response.RetentionWaits.Add(RetentionWaitsFor(context.Caller));
+        response.LimitWarnings.Add(LimitMethods.Warnings(broker.TopicLimits.Measured));
         return response;
     }
 

@@ -57,6 +57,12 @@ internal sealed class LogRetention(
         return log.Map.Segments.Length < before;
     }
 
+    public bool TryRoll()
+    {
+        log.RequireUsable();
+        return log.CloseReason is null && log.Map.Tail is not null && roller.TryRollIdle();
+    }
+
     public int Apply(long nowMs)
     {
         Offset start = RetentionStart(nowMs);

@@ -74,6 +74,9 @@ public sealed class PartitionLog : IDisposable
     /// <summary>Appended bytes of all segments. Any thread.</summary>
     public long SizeBytes => _log.Map.Bytes;
 
+    /// <summary>Appended bytes of the active segment. Any thread.</summary>
+    public long ActiveSegmentBytes => _log.Map.Tail?.Bytes ?? 0;
+
     /// <summary>Number of segments. Any thread.</summary>
     public int SegmentCount => _log.Map.Segments.Length;
 
@@ -343,6 +346,9 @@ public sealed class PartitionLog : IDisposable
     /// <param name="nowMs">The broker's clock.</param>
     /// <returns>Segments deleted.</returns>
     public int ApplyRetention(long nowMs) => _retention.Apply(nowMs);
+
+    /// <summary>Closes the active segment, so that retention and compaction can reach it. False if it cannot now.</summary>
+    public bool TryRoll() => _retention.TryRoll();
 
     /// <summary>Gives this append time to the records that have none, or a provisional one if this is final (R60).</summary>
     public void SetUnknownAppendTimes(AppendTime now) => _retention.SetUnknownAppendTimes(now);

@@ -154,6 +154,7 @@ public sealed partial class ClusterAdmin
         Nodes = [.. status.Nodes.Select(ClusterDiscovery.Describe)],
         OpenPorts = [.. status.OpenPorts],
         DifferingSettings = [.. status.DifferingSettings],
+        LimitWarnings = [.. status.LimitWarnings],
         Scrub = status.Scrub is null ? null : Describe(status.Scrub),
         RetentionWaits =
         [

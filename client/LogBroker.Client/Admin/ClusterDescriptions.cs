@@ -123,6 +123,9 @@ public sealed record ClusterStatus
     /// <summary>The settings that must be the same on every node and are not, each in a sentence.</summary>
     public IReadOnlyList<string> DifferingSettings { get; init; } = [];
 
+    /// <summary>The prefixes of topic names that are near or above their limit of bytes, each in a sentence.</summary>
+    public IReadOnlyList<string> LimitWarnings { get; init; } = [];
+
     /// <summary>The node's damaged replicas and the age of its scrub cycle.</summary>
     public ScrubState? Scrub { get; init; }
 

@@ -326,6 +326,12 @@ public static class ErrorCatalogue
         new(ErrorCode.WrongSchemaMode, "WRONG_SCHEMA_MODE", CanonicalStatus.FailedPrecondition, false, ExitCode.Conflict,
             "The mode of the subject or the registry does not allow the change; nothing was changed.",
             "Set the mode that the message names."),
+        new(ErrorCode.PolicyViolation, "POLICY_VIOLATION", CanonicalStatus.FailedPrecondition, false, ExitCode.Conflict,
+            "The change would break a limit for a prefix of topic names; nothing was changed.",
+            "Stay within the limit that the message names, or have an operator change it."),
+        new(ErrorCode.PrefixFull, "PREFIX_FULL", CanonicalStatus.ResourceExhausted, true, ExitCode.Unavailable,
+            "The topics with a prefix store more bytes than its limit; nothing was written. Reads and retention continue.",
+            "Delete records, shorten retention or raise the limit; the broker resumes automatically. Retry later."),
     ];
 
     // Plain dictionaries with int and string keys are precompiled in .NET, so a process's first error does not wait for the JIT.

@@ -236,4 +236,10 @@ public enum ErrorCode
 
     /// <summary>The mode of the subject or the registry does not allow the change; nothing was changed.</summary>
     WrongSchemaMode = 148,
+
+    /// <summary>The change would break a limit for a prefix of topic names; nothing was changed.</summary>
+    PolicyViolation = 160,
+
+    /// <summary>The topics with a prefix store more bytes than its limit; nothing was written. Reads and retention continue.</summary>
+    PrefixFull = 161,
 }

@@ -99,7 +99,7 @@ public static class StatusDetails
     private static TimeSpan? RetryAfter(ErrorCode code) => code switch
     {
         ErrorCode.Busy or ErrorCode.UnknownEpoch or ErrorCode.OffsetNotAvailable => TimeSpan.FromMilliseconds(100),
-        ErrorCode.ShuttingDown => TimeSpan.FromSeconds(1),
+        ErrorCode.ShuttingDown or ErrorCode.PrefixFull => TimeSpan.FromSeconds(1),
         ErrorCode.DiskFull => TimeSpan.FromSeconds(5),
         _ => null,
     };

@@ -216,6 +216,42 @@ tests:
               description: >-
                 Enlarge the disk, shorten retention.ms or retention.bytes of a topic, or run "logbroker topic trim". No restart is needed.
 
+  - name: PrefixFull
+    interval: 1m
+    input_series:
+      - { series: 'logbroker_prefix_bytes{job="logbroker",instance="host1:7080",prefix="shop."}', values: '100x9 101x60' }
+      - { series: 'logbroker_prefix_bytes{job="logbroker",instance="host2:7080",prefix="shop."}', values: '100x9 101x60' }
+      - { series: 'logbroker_prefix_limit_bytes{job="logbroker",instance="host1:7080",prefix="shop."}', values: '100x70' }
+      - { series: 'logbroker_prefix_limit_bytes{job="logbroker",instance="host2:7080",prefix="shop."}', values: '100x70' }
+    alert_rule_test:
+      - { alertname: LogBrokerPrefixFull, eval_time: 9m }
+      - alertname: LogBrokerPrefixFull
+        eval_time: 18m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: "logbroker", prefix: "shop." }
+            exp_annotations:
+              summary: "The topics with prefix shop. are above their limit of bytes, and producers are refused."
+              description: >-
+                Shorten their retention, run "logbroker topic trim", or raise the limit with "logbroker limit set".
+
+  - name: PrefixNearlyFull
+    interval: 1m
+    input_series:
+      - { series: 'logbroker_prefix_bytes{job="logbroker",instance="host1:7080",prefix="shop."}', values: '80x9 81x60' }
+      - { series: 'logbroker_prefix_bytes{job="logbroker",instance="host2:7080",prefix="shop."}', values: '80x9 81x60' }
+      - { series: 'logbroker_prefix_limit_bytes{job="logbroker",instance="host1:7080",prefix="shop."}', values: '100x70' }
+      - { series: 'logbroker_prefix_limit_bytes{job="logbroker",instance="host2:7080",prefix="shop."}', values: '100x70' }
+    alert_rule_test:
+      - { alertname: LogBrokerPrefixNearlyFull, eval_time: 9m }
+      - alertname: LogBrokerPrefixNearlyFull
+        eval_time: 18m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: "logbroker", prefix: "shop." }
+            exp_annotations:
+              summary: "The topics with prefix shop. use more than 80 % of their limit of bytes."
+              description: >-
+                Above the limit, their producers are refused. See "logbroker limit list".
+
   - name: ClockIsOff
     interval: 1m
     input_series:

@@ -106,6 +106,11 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
                 return Denied(name, Guid.Empty);
             }
 
+            if (cluster.Broker.TopicLimits.CheckNewTopic(name) is { } violation)
+            {
+                return new() { ErrorCode = KafkaErrors.CodeOf(violation), Name = name, Partitions = [] };
+            }
+
             // Every client retries after LEADER_NOT_AVAILABLE. Kafka 4 returns UNKNOWN_TOPIC_OR_PARTITION, which kafkajs does not retry.
             creation.Begin(name, caller);
             error = KafkaError.LeaderNotAvailable;

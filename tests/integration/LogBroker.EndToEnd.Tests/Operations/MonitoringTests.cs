@@ -18,6 +18,7 @@ public sealed class MonitoringTests(SecuredServer secured)
         await cluster.UpAsync(nodes: 3);
         await cluster.RunAsync("topic", "create", "orders", "-p", "1");
         await cluster.RunAsync("produce", "orders");
+        await cluster.RunAsync("limit", "set", "orders", "bytes=1GiB");
         await cluster.RunAsync("produce", "orders", "--atomic", "-k", "key", "--tombstone");
         await cluster.RunAsync("consume", "orders", "-g", "billing", "-n", "1");
         await using (var client = new LogBrokerClient(cluster.State.Servers))

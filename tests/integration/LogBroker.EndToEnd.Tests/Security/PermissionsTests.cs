@@ -78,6 +78,16 @@ public sealed class PermissionsTests(SecuredServer secured)
     }
 
     [Fact]
+    public async Task A_change_of_limits_is_audited()
+    {
+        await secured.Admin.Cluster.SetLimitsAsync(new Protocol.PrefixLimits("audited.") { BytesMax = 1024, PartitionsMax = 3 });
+        await secured.Admin.Cluster.DeleteLimitsAsync("audited.");
+        string audit = File.ReadAllText(secured.AuditFile);
+        Assert.Contains("set the limits of prefix audited. partitions=3 bytes=1KiB", audit, StringComparison.Ordinal);
+        Assert.Contains("deleted the limits of prefix audited.", audit, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_hidden_resource_looks_like_a_missing_one_and_is_not_listed()
     {
         string[] permissions = ["All topic", "All group", "Alter cluster", "AlterConfigs cluster"];

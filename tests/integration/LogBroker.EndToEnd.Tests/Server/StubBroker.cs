@@ -16,7 +16,7 @@ using LogBroker.Views;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>A broker that reports the cluster state that a test sets, and does nothing else.</summary>
-internal sealed class StubBroker(int nodeId) : IBroker, IDefaults
+internal sealed class StubBroker(int nodeId) : IBroker, IDefaults, ITopicLimits
 {
     /// <summary>The cluster state that it reports.</summary>
     public ClusterDescription Cluster { get; set; } = new(new ClusterId(Guid.Empty), new NodeId(nodeId), new NodeId(1), [], []);
@@ -104,6 +104,17 @@ internal sealed class StubBroker(int nodeId) : IBroker, IDefaults
     public bool IsStopping(NodeId node) => false;
 
     public int ReplicationFactorDefault => 1;
+
+    public ITopicLimits TopicLimits => this;
+
+    IReadOnlyList<PrefixUsage> ITopicLimits.Measured => [];
+
+    Task<IReadOnlyList<PrefixUsage>> ITopicLimits.List(CancellationToken cancellation) => Task.FromResult<IReadOnlyList<PrefixUsage>>([]);
+
+    Task<BrokerError?> ITopicLimits.Change(PrefixLimits limits, bool validateOnly, CancellationToken cancellation) =>
+        Task.FromResult<BrokerError?>(null);
+
+    BrokerError? ITopicLimits.CheckNewTopic(string name) => null;
 
     public IDefaults Defaults => this;
 

@@ -31,6 +31,19 @@ public sealed class RestoreTests
     }
 
     [Fact]
+    public void A19_LimitsAreRestoredAndStopNoTopic()
+    {
+        var limits = new PrefixLimits(PrefixLimits.AllTopics) { PartitionsMax = 0, ReplicasMin = 3 };
+        using ArchiveScript lost = Filled(nodes: 1, limits: limits);
+        using var s = new ArchiveScript(nodes: 1, lost.Store.Objects, seed: 2);
+        SetLimits(s, new PrefixLimits(T.Topic) { PartitionsMax = 0 });
+        Assert.True(s.Restore(new()).IsOk);
+        var restored = s.Leader(ClusterLog).Node.Broker!;
+        Assert.NotNull(restored.Topics.Find(T.Topic));
+        Assert.Equal([limits, new PrefixLimits(T.Topic) { PartitionsMax = 0 }], restored.Cluster.TopicLimits.All);
+    }
+
+    [Fact]
     public void A19_AMirroredAclIsRestoredWithItsSourceAndItsFeature()
     {
         using ArchiveScript lost = Filled(nodes: 1, aclSource: "east");
@@ -278,7 +291,7 @@ public sealed class RestoreTests
     }
 
     /// <summary>Offsets 5 to 19 of "t" are archived, "table" has two of three keys left, and the group "late" is at the end.</summary>
-    private static ArchiveScript Filled(int nodes, string? aclSource = null)
+    private static ArchiveScript Filled(int nodes, string? aclSource = null, PrefixLimits? limits = null)
     {
         ArchiveScript s = new ArchiveScript(nodes).WithArchivedRecords(20);
         Assert.True(s.Call(T, b => b.DeleteRecords(T, new Offset(5), false, default)).IsOk);
@@ -300,6 +313,11 @@ public sealed class RestoreTests
         var rule = new AccessRule("User:ann", AccessOperation.Read, AccessResource.Topic, "t");
         var added = new AccessChange.OfRule(rule, true) { MirrorSource = aclSource };
         s.Script.Request(b => new ValueTask<Result<AccessChange[]>>(b.Access.Change(_ => [added], default)));
+        if (limits is not null)
+        {
+            SetLimits(s, limits);
+        }
+
         s.UntilUploaded();
         return s;
     }
@@ -334,4 +352,7 @@ public sealed class RestoreTests
     }
 
     private static string Text(ReadOnlyMemory<byte>? bytes) => Encoding.UTF8.GetString(bytes.GetValueOrDefault().Span).Trim();
+
+    private static void SetLimits(ArchiveScript s, PrefixLimits limits) =>
+        s.Script.Request<bool>(async b => await b.TopicLimits.Change(limits, validateOnly: false, default) is { } error ? error : true);
 }

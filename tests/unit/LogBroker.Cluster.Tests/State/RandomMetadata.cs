@@ -40,6 +40,9 @@ internal sealed class RandomMetadata(ulong seed)
             17 => new NodeRemoved(Node(), new DirectoryId(Id())),
             18 => new TargetAssigned(partition, Nodes()),
             19 => new MoveCompleted(partition, Nodes(), earlier),
+            20 when _random.Chance(0.5) => new LimitsSet(_random.Chance(0.3)
+                ? new PrefixLimits(Name())
+                : new PrefixLimits(Name()) { PartitionsMax = 0, BytesMax = earlier, ReplicasMin = 3, AllowsMemoryDurability = false }),
             20 => new MovesThrottled(earlier),
             21 => new RecompressionEnabled(topic.Id),
             22 when _random.Chance(0.5) => new ReplicaChosen(
