@@ -38,7 +38,7 @@ public class AuthorisationBenchmarks : IAccess
     public BrokerError? Again() => _caller.CheckTopic(AccessOperation.Write, Topic);
 
     [Benchmark]
-    public int First() => State.Rules.OperationsOn("User:shop", IPAddress.Loopback, AccessResource.Topic, Topic);
+    public int First() => State.Rules.OperationsOn(_caller.Principals, IPAddress.Loopback, AccessResource.Topic, Topic);
 
     public Task<Result<AccessChange[]>> Change(Func<AccessState, IEnumerable<AccessChange>> plan, CancellationToken cancellation) =>
         throw new NotSupportedException();

@@ -244,7 +244,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         }
 
         Broker = opened.Value;
-        _authenticator.Tickets.Open(Broker.NodeId, Broker.NodeCalls);
+        _authenticator.Join(Broker, SharedSettings.FindPeerWithoutGroupsClaim);
         if (_authenticator.Open(Broker.Access) is { } unusable)
         {
             return new BrokerError(ErrorCode.InvalidConfig, unusable);

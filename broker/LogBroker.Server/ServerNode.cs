@@ -115,7 +115,7 @@ internal static class ServerNode
         facts = facts with { InsecurePorts = options.InsecurePortsWith(() => peers?.BoundEndPoints ?? []) };
         await using var grpc = new GrpcServer(
             GrpcOptions(options, broker, ports, metrics), Services(broker, facts, sampler, options, grpcHealth), loggers);
-        auth.Tickets.Open(broker.NodeId, broker.NodeCalls);
+        auth.Join(broker, SharedSettings.FindPeerWithoutGroupsClaim);
         if ((auth.Open(broker.Access) ?? await OpenListenersAsync(options, broker, grpc, ports, kafka, registry)) is { } listenerError)
         {
             return ExitWithError(ServerExit.Failed, listenerError);

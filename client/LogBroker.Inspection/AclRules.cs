@@ -36,6 +36,14 @@ internal static class AclRules
     public static string UserOf(string text) =>
         text.StartsWith(AccessRule.UserPrefix, StringComparison.OrdinalIgnoreCase) ? text[AccessRule.UserPrefix.Length..] : text;
 
+    /// <summary>The principal for <c>NAME</c>, <c>User:NAME</c> or <c>Group:NAME</c> as typed.</summary>
+    public static string PrincipalOf(string text) => text.StartsWith(AccessRule.GroupPrefix, StringComparison.OrdinalIgnoreCase)
+        ? AccessRule.GroupPrefix + text[AccessRule.GroupPrefix.Length..]
+        : AccessRule.UserPrefix + UserOf(text);
+
+    /// <summary>A principal as it is typed: without <c>User:</c>, unless the rest would then mean another one.</summary>
+    public static string NameOf(string principal) => PrincipalOf(UserOf(principal)) == principal ? UserOf(principal) : principal;
+
     /// <summary>A rule like <c>allow User:shop: read on topic orders</c>.</summary>
     public static string TextOf(AccessRule rule)
     {

@@ -1,23 +1,25 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using LogBroker.Client;
 using LogBroker.Protocol;
 
 namespace LogBroker.Inspection;
 
 /// <summary>
-/// Turns keys and values that name a schema into JSON (G17). It fetches each schema from the broker once. One decoder can serve all
-/// clients of one cluster, because every caller may read a schema by its id. Thread-safe.
+/// Turns keys and values that name a schema into JSON (G17). One decoder can serve all clients of one cluster. Each client
+/// fetches a schema once, with its own permissions, and they share the parsed schema. Thread-safe.
 /// </summary>
 internal sealed class RecordDecoder(TimeProvider time)
 {
     private const int SchemasMax = 10_000;
     private const long TextCharsMax = 32 * 1024 * 1024;
 
-    /// <summary>How long an id counts as unknown. Its schema may still be imported.</summary>
+    /// <summary>How long an id counts as unknown or forbidden. Its schema may still be imported, or allowed.</summary>
     private static readonly TimeSpan UnknownFor = TimeSpan.FromSeconds(10);
 
-    private readonly ConcurrentDictionary<SchemaId, Entry> _schemas = [];
+    private readonly ConditionalWeakTable<LogBrokerClient, ConcurrentDictionary<SchemaId, Entry>> _fetched = [];
+    private readonly ConcurrentDictionary<SchemaId, LoadedSchema> _parsed = [];
     private long _textChars;
 
     /// <summary>Returns the record with its key and value decoded. One that fails keeps its bytes, and has the reason.</summary>
@@ -64,9 +66,16 @@ internal sealed class RecordDecoder(TimeProvider time)
         }
 
         SchemaId id = frame.Id;
-        if (!_schemas.TryGetValue(id, out Entry? entry) || (entry.UnknownAt is { } at && time.GetElapsedTime(at) > UnknownFor))
+        ConcurrentDictionary<SchemaId, Entry> fetched = _fetched.GetOrAdd(client, static _ => []);
+        if (!fetched.TryGetValue(id, out Entry? entry) || (entry.UnknownAt is { } at && time.GetElapsedTime(at) > UnknownFor))
         {
-            entry = await FetchAsync(client, id, ct).ConfigureAwait(false);
+            fetched[id] = entry = await FetchAsync(client, id, ct).ConfigureAwait(false);
+            if (Interlocked.Read(ref _textChars) > TextCharsMax || Math.Max(fetched.Count, _parsed.Count) > SchemasMax)
+            {
+                _fetched.Clear();
+                _parsed.Clear();
+                Interlocked.Exchange(ref _textChars, 0);
+            }
         }
 
         return entry.Schema is { } schema ? Decode(schema, bytes, header) : new Decoding(id, bytes, null, entry.Failure);
@@ -92,30 +101,32 @@ internal sealed class RecordDecoder(TimeProvider time)
 
     private async Task<Entry> FetchAsync(LogBrokerClient client, SchemaId id, CancellationToken ct)
     {
-        Entry entry;
         try
         {
             Task<ResolvedSchema> fetch = id.Guid is { } guid
                 ? client.Schemas.GetByGuidAsync(guid, ct)
                 : client.Schemas.GetAsync(id.Number, ct);
-            entry = new Entry(new LoadedSchema(await fetch.ConfigureAwait(false)), null, null);
+            return new Entry(_parsed.GetOrAdd(id, Parse, await fetch.ConfigureAwait(false)), null, null);
         }
         catch (LogBrokerException e) when (e.Reason == ErrorCode.UnknownSchema)
         {
-            entry = new Entry(null, $"the registry has no schema {id}", time.GetTimestamp());
+            return new Entry(null, $"the registry has no schema {id}", time.GetTimestamp());
+        }
+        catch (LogBrokerException e) when (e.Reason == ErrorCode.NotAuthorized)
+        {
+            return new Entry(null, e.Message, time.GetTimestamp());
         }
         catch (FormatException e)
         {
-            entry = new Entry(null, $"schema {id} cannot be parsed: {e.Message}", null);
+            return new Entry(null, $"schema {id} cannot be parsed: {e.Message}", null);
         }
+    }
 
-        if (Interlocked.Add(ref _textChars, entry.Schema?.TextChars ?? 0) > TextCharsMax || _schemas.Count >= SchemasMax)
-        {
-            _schemas.Clear();
-            Interlocked.Exchange(ref _textChars, 0);
-        }
-
-        return _schemas[id] = entry;
+    private LoadedSchema Parse(SchemaId id, ResolvedSchema resolved)
+    {
+        var schema = new LoadedSchema(resolved);
+        Interlocked.Add(ref _textChars, schema.TextChars);
+        return schema;
     }
 
     private sealed record Entry(LoadedSchema? Schema, string? Failure, long? UnknownAt);

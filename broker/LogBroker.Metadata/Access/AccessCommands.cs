@@ -41,6 +41,19 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
     public async Task<Result<AccessChange[]>> Change(Func<AccessState, IEnumerable<AccessChange>> plan, CancellationToken cancellation) =>
         await controller.Run(cancellation, () => Commit(Check(plan)));
 
+    private static IEnumerable<ClusterFeature> FeaturesOf(AccessChange.OfRule change)
+    {
+        if (change.MirrorSource is not null)
+        {
+            yield return ClusterFeature.MirroredAcls;
+        }
+
+        if (change.IsAdded && PrincipalNames.IsGroupDeny(change.Rule))
+        {
+            yield return ClusterFeature.GroupDeny;
+        }
+    }
+
     private Result<AccessChange[]> Check(Func<AccessState, IEnumerable<AccessChange>> plan)
     {
         AccessChange[] changes = [.. plan(State)];
@@ -86,10 +99,12 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
             return changes;
         }
 
-        if (changes.Value.Any(change => change is AccessChange.OfRule { MirrorSource: not null })
-            && await features.CommitUnderLock(ClusterFeature.MirroredAcls) is { } refusal)
+        foreach (ClusterFeature feature in changes.Value.OfType<AccessChange.OfRule>().SelectMany(FeaturesOf).Distinct())
         {
-            return refusal;
+            if (await features.CommitUnderLock(feature) is { } refusal)
+            {
+                return refusal;
+            }
         }
 
         return await controller.Commit(RecordOf(changes.Value)) is { } error ? error : changes;

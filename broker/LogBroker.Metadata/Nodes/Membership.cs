@@ -145,7 +145,7 @@ internal sealed class Membership(
             settings.Rack,
             NodeRecord.Describe(settings.Version, self.Settings.KafkaAddress(), settings.SupportedFeatures)
                 + self.Settings.Listeners().Words);
-        record = record.WithSettingDigests(settings.SettingDigests);
+        record = record.WithSettingDigests(settings.SettingDigests, settings.RequiresSettingDigests);
         if (cluster.Nodes.Contains(record) && !defaults.IsReportDue)
         {
             return;

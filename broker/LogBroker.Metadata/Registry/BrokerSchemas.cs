@@ -4,7 +4,6 @@ using LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Metadata;
 
 /// <summary>Implements <see cref="ISchemas"/>. Thread-safe.</summary>
-/// <remarks>Rule numbers refer to docs/internals/registry.md.</remarks>
 internal sealed class BrokerSchemas(
     ClusterView cluster, Func<Task<BrokerError?>> passBarrier, TickWatches watches, RegistryCommands commands) : ISchemas
 {
@@ -26,27 +25,6 @@ internal sealed class BrokerSchemas(
         return await passBarrier().WaitAsync(cancellation) is null ? null : NoController;
     }
 
-    public ValueTask<Result<ResolvedSchema>> Find(int id, CancellationToken cancellation) =>
-        Find(id, static (catalog, key) => catalog.Find(key), cancellation);
-
-    public ValueTask<Result<ResolvedSchema>> Find(Guid schemaGuid, CancellationToken cancellation) =>
-        Find(schemaGuid, static (catalog, key) => catalog.Find(key), cancellation);
-
     public Task<Result<RegistryOutcome>> Change(RegistryCommand command, CancellationToken cancellation) =>
         commands.Send(command, cancellation);
-
-    /// <summary>A record can arrive before its schema does, so a miss counts only after catching up (G4).</summary>
-    private async ValueTask<Result<ResolvedSchema>> Find<TKey>(
-        TKey key, Func<SchemaCatalog, TKey, SchemaEntry?> find, CancellationToken cancellation)
-    {
-        SchemaCatalog catalog = Catalog;
-        if (find(catalog, key) is { } known)
-        {
-            return catalog.Resolve(known);
-        }
-
-        BrokerError? behind = await CatchUp(cancellation);
-        catalog = Catalog;
-        return find(catalog, key) is { } entry ? catalog.Resolve(entry) : behind ?? SchemaErrors.UnknownSchema($"{key}");
-    }
 }

@@ -12,15 +12,6 @@ public interface ISchemas
     /// <summary>Waits until <see cref="Catalog"/> has every change that was committed before the call. The error is retriable.</summary>
     ValueTask<BrokerError?> CatchUp(CancellationToken cancellation);
 
-    /// <summary>
-    /// Returns a schema with its references. It completes synchronously if this node has it. Otherwise it catches up before it reports
-    /// <see cref="ErrorCode.UnknownSchema"/>, which costs a request to the controller; any other error is retriable.
-    /// </summary>
-    ValueTask<Result<ResolvedSchema>> Find(int id, CancellationToken cancellation);
-
-    /// <inheritdoc cref="Find(int, CancellationToken)"/>
-    ValueTask<Result<ResolvedSchema>> Find(Guid schemaGuid, CancellationToken cancellation);
-
     /// <summary>Has the controller execute a command. Its change is committed on return, but may not be applied here yet.</summary>
     Task<Result<RegistryOutcome>> Change(RegistryCommand command, CancellationToken cancellation);
 }

@@ -79,7 +79,10 @@ public sealed partial record SchemaCatalog
     public SchemaEntry? Find(int id) => ById.GetValueOrDefault(id) is { Exists: true } entry ? entry : null;
 
     /// <summary>The schema of a guid, or null.</summary>
-    public SchemaEntry? Find(Guid schemaGuid) => ByGuid.GetValueOrDefault(schemaGuid, []).Select(Find).FirstOrDefault(e => e is not null);
+    public SchemaEntry? Find(Guid schemaGuid) => FindAll(schemaGuid).FirstOrDefault();
+
+    /// <summary>The schemas of a guid.</summary>
+    public IEnumerable<SchemaEntry> FindAll(Guid schemaGuid) => ByGuid.GetValueOrDefault(schemaGuid, []).Select(Find).OfType<SchemaEntry>();
 
     /// <summary>The schema of a version in this catalog.</summary>
     public SchemaEntry SchemaOf(SchemaVersion version) => ById[version.Id];

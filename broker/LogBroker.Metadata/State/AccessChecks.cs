@@ -49,6 +49,10 @@ public static class AccessChecks
     public static string? ProblemOfUser(string user) =>
         user == AccessRule.Any ? "user \"*\" stands for everybody, and cannot be a name" : ProblemOfName("user", user);
 
+    /// <summary>Validates the name of an identity provider's group. Returns the problem, or null.</summary>
+    public static string? ProblemOfGroup(string group) =>
+        group == AccessRule.Any ? "group \"*\" is not a wildcard: name one group, or User:* for everybody" : ProblemOfName("group", group);
+
     /// <summary>Normalizes a client address: unwraps IPv4-mapped IPv6 addresses and drops the zone.</summary>
     public static IPAddress Normalize(IPAddress address) =>
         address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : new IPAddress(address.GetAddressBytes());
@@ -102,10 +106,15 @@ public static class AccessChecks
         });
     }
 
-    private static string? ProblemOf(AccessRule rule) => rule switch
+    private static string? ProblemOfPrincipal(string principal) => principal switch
     {
-        _ when !rule.Principal.StartsWith(AccessRule.UserPrefix, StringComparison.Ordinal) =>
-            $"principal {ShownValue.Of(rule.Principal)} must be User:NAME or User:*",
+        _ when PrincipalNames.IsUser(principal) => ProblemOfName("user", principal[AccessRule.UserPrefix.Length..]),
+        _ when PrincipalNames.IsGroup(principal) => ProblemOfGroup(principal[AccessRule.GroupPrefix.Length..]),
+        _ => $"principal {ShownValue.Of(principal)} must be User:NAME, User:* or Group:NAME",
+    };
+
+    private static string? ProblemOf(AccessRule rule) => ProblemOfPrincipal(rule.Principal) ?? rule switch
+    {
         { Pattern: not (AccessPattern.Literal or AccessPattern.Prefixed) } => $"pattern {rule.Pattern} is neither Literal nor Prefixed",
         { Resource: AccessResource.Cluster } when !rule.Covers(AccessRule.ClusterName) =>
             $"name {ShownValue.Of(rule.Name)} is not the cluster resource name, {AccessRule.ClusterName}",
@@ -113,8 +122,7 @@ public static class AccessChecks
             when !rule.Name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-') =>
             $"name {ShownValue.Of(rule.Name)} would match no topic: give one name or prefix of letters, digits and . _ -, or * alone",
         { Host: not AccessRule.Any } when AddressOf(rule.Host) is null => $"host {ShownValue.Of(rule.Host)} is neither an IP address nor *",
-        _ => ProblemOfName("user", rule.Principal[AccessRule.UserPrefix.Length..])
-            ?? ProblemOfName("name", rule.Name)
+        _ => ProblemOfName("name", rule.Name)
             ?? ProblemOfName("host", rule.Host)
             ?? ProblemOfNumber("operation", rule.Operation)
             ?? ProblemOfNumber("resource", rule.Resource)

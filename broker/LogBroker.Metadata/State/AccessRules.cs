@@ -1,32 +1,37 @@
 using System.Collections.Immutable;
 using System.Net;
 using LogBroker.Protocol;
+using RulesByPrincipal = System.Collections.Immutable.ImmutableDictionary<
+    string, System.Collections.Immutable.ImmutableHashSet<LogBroker.Protocol.AccessRule>>;
 
 namespace LogBroker.Metadata;
 
 /// <summary>
-/// All ACLs and the operations they allow. They are indexed by principal and name, so a decision takes one lookup per prefix of the
+/// All ACLs and the operations they allow. They are indexed by name and principal, so a decision takes one lookup per prefix of the
 /// name, regardless of the number of ACLs. Sets of operations are bit masks, as in Kafka's protocol. Immutable.
 /// </summary>
 public sealed class AccessRules
 {
-    private const string AnyUser = AccessRule.UserPrefix + AccessRule.Any;
+    private readonly ImmutableDictionary<Key, RulesByPrincipal> _rules;
+    private readonly int _groupDenies;
 
-    private readonly ImmutableDictionary<Key, ImmutableHashSet<AccessRule>> _rules;
-
-    private AccessRules(ImmutableDictionary<Key, ImmutableHashSet<AccessRule>> rules, int count)
+    private AccessRules(ImmutableDictionary<Key, RulesByPrincipal> rules, int count, int groupDenies)
     {
         _rules = rules;
+        _groupDenies = groupDenies;
         Count = count;
     }
 
     /// <summary>No rules: nothing is allowed.</summary>
-    public static AccessRules Empty { get; } = new([], 0);
+    public static AccessRules Empty { get; } = new([], 0, 0);
 
     /// <summary>The number of ACLs.</summary>
     public int Count { get; }
 
-    internal IEnumerable<AccessRule> All => _rules.Values.SelectMany(rules => rules);
+    /// <summary>True if an ACL denies something to a group.</summary>
+    public bool HasGroupDeny => _groupDenies > 0;
+
+    internal IEnumerable<AccessRule> All => _rules.Values.SelectMany(byPrincipal => byPrincipal.Values).SelectMany(rules => rules);
 
     /// <summary>The bit of an operation.</summary>
     public static int BitOf(AccessOperation operation) => 1 << (int)operation;
@@ -39,25 +44,34 @@ public sealed class AccessRules
         .ThenBy(rule => rule.Name, StringComparer.Ordinal)
         .ThenBy(rule => rule.Operation);
 
+    /// <summary>The ACLs of a client, in no order. Scans all names.</summary>
+    public IEnumerable<AccessRule> Of(Principals principals) => _rules.Values.SelectMany(principals.ValuesIn).SelectMany(rules => rules);
+
     /// <summary>True if exactly this ACL exists.</summary>
     public bool Contains(AccessRule rule) =>
-        _rules.GetValueOrDefault(new Key(rule.Principal, rule.Resource, rule.Pattern, rule.Name), []).Contains(rule);
+        _rules.GetValueOrDefault(new Key(rule.Resource, rule.Pattern, rule.Name), []).GetValueOrDefault(rule.Principal, []).Contains(rule);
 
     /// <summary>A copy with one ACL added or removed.</summary>
     public AccessRules With(AccessRule rule, bool isAdded)
     {
-        var key = new Key(rule.Principal, rule.Resource, rule.Pattern, rule.Name);
-        ImmutableHashSet<AccessRule> before = _rules.GetValueOrDefault(key, []);
+        var key = new Key(rule.Resource, rule.Pattern, rule.Name);
+        RulesByPrincipal byPrincipal = _rules.GetValueOrDefault(key, []);
+        ImmutableHashSet<AccessRule> before = byPrincipal.GetValueOrDefault(rule.Principal, []);
         ImmutableHashSet<AccessRule> after = isAdded ? before.Add(rule) : before.Remove(rule);
-        return new AccessRules(after.IsEmpty ? _rules.Remove(key) : _rules.SetItem(key, after), Count + after.Count - before.Count);
+        byPrincipal = after.IsEmpty ? byPrincipal.Remove(rule.Principal) : byPrincipal.SetItem(rule.Principal, after);
+        int added = after.Count - before.Count;
+        return new AccessRules(
+            byPrincipal.IsEmpty ? _rules.Remove(key) : _rules.SetItem(key, byPrincipal),
+            Count + added,
+            _groupDenies + (PrincipalNames.IsGroupDeny(rule) ? added : 0));
     }
 
-    /// <summary>The operations a principal may perform on a resource: those that an ACL allows and none denies.</summary>
-    public int OperationsOn(string principal, IPAddress host, AccessResource resource, string name)
+    /// <summary>The operations a client may perform on a resource: those that an ACL allows and none denies.</summary>
+    public int OperationsOn(Principals principals, IPAddress host, AccessResource resource, string name)
     {
         int allowed = 0;
         int denied = 0;
-        foreach (AccessRule rule in Covering(principal, resource, name).Concat(Covering(AnyUser, resource, name)))
+        foreach (AccessRule rule in Covering(resource, name).SelectMany(principals.ValuesIn).SelectMany(rules => rules))
         {
             if (!IsFrom(rule, host))
             {
@@ -78,10 +92,9 @@ public sealed class AccessRules
         return allowed & ~denied;
     }
 
-    /// <summary>True if any ACL allows the principal to write some topic, ignoring deny ACLs. Scans all ACLs.</summary>
-    public bool AllowsSomeWrite(string principal, IPAddress host) => All.Any(rule =>
-        (rule.Principal == principal || rule.Principal == AnyUser)
-        && rule is { Resource: AccessResource.Topic, Permission: AccessPermission.Allow }
+    /// <summary>True if any ACL allows a client to write some topic, ignoring deny ACLs.</summary>
+    public bool AllowsSomeWrite(Principals principals, IPAddress host) => Of(principals).Any(rule =>
+        rule is { Resource: AccessResource.Topic, Permission: AccessPermission.Allow }
         && rule.Operation is AccessOperation.Write or AccessOperation.All
         && IsFrom(rule, host));
 
@@ -95,12 +108,13 @@ public sealed class AccessRules
         _ => 0,
     };
 
-    private IEnumerable<AccessRule> Covering(string principal, AccessResource resource, string name) => Enumerable
+    private IEnumerable<RulesByPrincipal> Covering(AccessResource resource, string name) => Enumerable
         .Range(1, Math.Min(name.Length, AccessChecks.NameBytesMax))
-        .Select(length => new Key(principal, resource, AccessPattern.Prefixed, name[..length]))
-        .Append(new Key(principal, resource, AccessPattern.Literal, name))
-        .Append(new Key(principal, resource, AccessPattern.Literal, AccessRule.Any))
-        .SelectMany(key => _rules.GetValueOrDefault(key, []));
+        .Select(length => new Key(resource, AccessPattern.Prefixed, name[..length]))
+        .Append(new Key(resource, AccessPattern.Literal, name))
+        .Append(new Key(resource, AccessPattern.Literal, AccessRule.Any))
+        .Select(key => _rules.GetValueOrDefault(key))
+        .OfType<RulesByPrincipal>();
 
-    private sealed record Key(string Principal, AccessResource Resource, AccessPattern Pattern, string Name);
+    private sealed record Key(AccessResource Resource, AccessPattern Pattern, string Name);
 }

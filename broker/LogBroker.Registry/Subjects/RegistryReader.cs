@@ -87,12 +87,28 @@ public sealed class RegistryReader(ISchemas schemas, SchemaParser parser, IRegis
         return (await Current()).SettingsOf(subject ?? "");
     }
 
-    /// <summary>Returns the schema of an id, or of a guid if the id is null.</summary>
-    internal async Task<(SchemaCatalog Catalog, SchemaEntry Schema)> GetSchema(int? id, Guid guid)
+    /// <summary>
+    /// Returns the schema of an id, or of a guid if the id is null, if the caller may describe one of its subjects (G15). A record can
+    /// arrive before its schema or its subject's version, so a refusal counts only after catching up (G4).
+    /// </summary>
+    public async Task<(SchemaCatalog Catalog, SchemaEntry Schema)> GetSchema(int? id, Guid schemaGuid)
     {
-        id = ValueOf(id is null ? await schemas.Find(guid, cancellation) : await schemas.Find(id.Value, cancellation)).Schema.Id;
         SchemaCatalog catalog = schemas.Catalog;
-        return (catalog, catalog.Find(id.Value) ?? throw new RegistryException(SchemaErrors.UnknownSchema($"{id}")));
+        if (Candidates().FirstOrDefault(MaySee) is { } known)
+        {
+            return (catalog, known);
+        }
+
+        catalog = await Current();
+        return (catalog, Candidates().FirstOrDefault(MaySee) ?? throw new RegistryException(Candidates().FirstOrDefault() is { } hidden
+            ? caller.DenySchema(hidden.Schema.Id)
+            : SchemaErrors.UnknownSchema(id is null ? $"{schemaGuid}" : $"{id}")));
+
+        // Imports can give one guid several ids.
+        IEnumerable<SchemaEntry> Candidates() =>
+            id is null ? catalog.FindAll(schemaGuid) : catalog.Find(id.Value) is { } entry ? [entry] : [];
+
+        bool MaySee(SchemaEntry schema) => schema.Versions.Any(version => caller.MaySee(version.Subject));
     }
 
     /// <summary>Returns the versions that have an id, without those that the caller may not describe.</summary>

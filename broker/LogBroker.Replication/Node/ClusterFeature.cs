@@ -37,6 +37,9 @@ public readonly record struct ClusterFeature(string Name)
     /// <summary>In use once a prefix of topic names has had a limit.</summary>
     public static ClusterFeature PrefixLimits { get; } = new("prefix-limits");
 
+    /// <summary>In use once an ACL may deny something to a group. A node without the feature would ignore that ACL.</summary>
+    public static ClusterFeature GroupDeny { get; } = new("group-deny");
+
     /// <summary>
     /// The features of 0.6.0. The handshake refuses a peer that lacks one, so nothing waits for them, and only five of them are marked
     /// as in use. Nodes of 0.6.0 need all names advertised, and ask the controller to mark the others too.
@@ -50,7 +53,8 @@ public readonly record struct ClusterFeature(string Name)
     ];
 
     /// <summary>The features that this version supports. A new one is added here.</summary>
-    public static IReadOnlyList<ClusterFeature> All { get; } = [.. Baseline, Defaults, ExpiryAndCancelling, MirroredAcls, PrefixLimits];
+    public static IReadOnlyList<ClusterFeature> All { get; } =
+        [.. Baseline, Defaults, ExpiryAndCancelling, MirroredAcls, PrefixLimits, GroupDeny];
 
     /// <summary>The message for a node that lacks a feature of <see cref="Baseline"/>.</summary>
     public static string UpgradeAdvice(NodeId node) =>

@@ -36,11 +36,11 @@ public sealed record NodeRecord(
     /// <summary>Digests of its settings that must be the same on every node; empty if it has registered none.</summary>
     public IReadOnlyList<string> SettingDigests => Find(SameWord).Split(',', StringSplitOptions.RemoveEmptyEntries);
 
-    /// <summary>Adds the digests, unless the addresses of many listeners leave no space for them.</summary>
-    public NodeRecord WithSettingDigests(IReadOnlyList<string> digests)
+    /// <summary>Adds the digests. Unless they are required, it leaves them out if long addresses leave no space for them.</summary>
+    public NodeRecord WithSettingDigests(IReadOnlyList<string> digests, bool areRequired = false)
     {
         string about = $"{About} {SameWord}{string.Join(',', digests)}";
-        return digests.Count == 0 || about.Length > AboutCharsMax ? this : this with { About = about };
+        return digests.Count == 0 || (about.Length > AboutCharsMax && !areRequired) ? this : this with { About = about };
     }
 
     /// <summary>True if the node can read a feature's data.</summary>

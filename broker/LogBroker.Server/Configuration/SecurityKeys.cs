@@ -80,6 +80,11 @@ internal static class SecurityKeys
         "The claim of a token that has the user's name. Choose one that users cannot set themselves.")
     { Max = 255 };
 
+    public static readonly ConfigKey TokenGroupsClaim = new("Auth:TokenGroupsClaim", ConfigType.Text, "",
+        "The top-level claim of a token that lists the user's groups, such as groups or cognito:groups. The ACLs for Group:NAME then "
+        + "apply to the members. Must be the same on every node. Empty: nobody has groups.")
+    { AllowsEmpty = true, Max = 255 };
+
     public static readonly ConfigKey TokenClockSkew = new("Auth:TokenClockSkew", ConfigType.Duration, "30s",
         "How far the provider's clock may differ from this node's.")
     { Min = 0, Max = 3_600_000 };
@@ -94,6 +99,6 @@ internal static class SecurityKeys
     [
         TlsDirectory, TlsCertificate, TlsKey, TlsAuthority, TlsPeerDirectory, TlsRevocations, TlsClients,
         Methods, SuperUsers, PrincipalRules,
-        TokenIssuer, TokenKeys, TokenAuthority, TokenAudience, TokenClientIds, TokenUserClaim, TokenClockSkew, AuditLog,
+        TokenIssuer, TokenKeys, TokenAuthority, TokenAudience, TokenClientIds, TokenUserClaim, TokenGroupsClaim, TokenClockSkew, AuditLog,
     ];
 }

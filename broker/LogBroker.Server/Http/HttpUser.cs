@@ -19,9 +19,7 @@ internal sealed class HttpUser(Caller caller, string header) : IConsoleUser
         ? $"{caller.Host} {caller.Identity.Method} {Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(header)))} {Name}"
         : "";
 
-    private bool HasHostAcl => !caller.IsUnrestricted && _auth.State.Rules
-        .Find([new() { Principal = caller.Identity.Principal }, new() { Principal = AccessRule.UserPrefix + AccessRule.Any }])
-        .Any(rule => rule.Host != AccessRule.Any);
+    private bool HasHostAcl => !caller.IsUnrestricted && _auth.State.Rules.Of(caller.Principals).Any(rule => rule.Host != AccessRule.Any);
 
     public BrokerError? Revalidate() => caller.Revalidate() is { } why ? new BrokerError(ErrorCode.Unauthenticated, why) : null;
 

@@ -11,5 +11,7 @@ internal sealed class RegistryCaller(Caller caller) : IRegistryCaller
 
     public BrokerError? Check(AccessOperation operation, AccessResource resource, string name) => caller.Check(operation, resource, name);
 
+    public BrokerError DenySchema(int id) => caller.DenySchema(id);
+
     public void AuditChange(string what, BrokerError? failure) => caller.AuditChange(what, failure);
 }

@@ -24,7 +24,7 @@ internal sealed class SchemaCalls(ISchemas schemas)
         {
             object response = request switch
             {
-                GetSchemaRequest r => await GetSchema(r, cancellation),
+                GetSchemaRequest r => await GetSchema(reader, r),
                 ListSubjectsRequest r => await ListSubjects(reader, r),
                 ListSchemaVersionsRequest r => new ListSchemaVersionsResponse
                 {
@@ -122,13 +122,11 @@ internal sealed class SchemaCalls(ISchemas schemas)
         return new UpdateSubjectConfigResponse();
     }
 
-    private async Task<GetSchemaResponse> GetSchema(GetSchemaRequest request, CancellationToken cancellation)
+    private static async Task<GetSchemaResponse> GetSchema(RegistryReader reader, GetSchemaRequest request)
     {
-        Result<ResolvedSchema> found = request.HasId
-            ? await schemas.Find(request.Id, cancellation)
-            : await schemas.Find(RegistryWriter.ParseGuid(request.Guid), cancellation);
-        return found.IsOk
-            ? new() { Schema = ToMessage(found.Value.Schema), Dependencies = { found.Value.Dependencies.Select(ToMessage) } }
-            : throw new RegistryException(found.Error);
+        var (catalog, schema) = request.HasId
+            ? await reader.GetSchema(request.Id, default)
+            : await reader.GetSchema(id: null, RegistryWriter.ParseGuid(request.Guid));
+        return new() { Schema = ToMessage(schema.Schema), Dependencies = { catalog.Resolve(schema).Dependencies.Select(ToMessage) } };
     }
 }

@@ -1,5 +1,7 @@
 using System.Net;
+using LogBroker.Cluster;
 using LogBroker.Metadata;
+using LogBroker.Protocol;
 using LogBroker.Server.Process;
 using LogBroker.Server.Traffic;
 using Microsoft.AspNetCore.Connections;
@@ -75,6 +77,13 @@ internal sealed class Authenticator : IDisposable
 
     /// <summary>False until the node has first caught up with the users and ACLs; see <see cref="IAccess.IsKnown"/>.</summary>
     public bool IsStateKnown => _access is { IsKnown: true };
+
+    /// <summary>Connects to the other nodes of an open broker. Called before <see cref="Open"/>.</summary>
+    public void Join(IBroker broker, Func<ClusterDescription, string, NodeId?> findPeerWithoutClaim)
+    {
+        Tickets.Open(broker.NodeId, broker.NodeCalls);
+        Principals.FindPeerWithoutClaim = claim => findPeerWithoutClaim(broker.DescribeCluster(), claim);
+    }
 
     /// <summary>Called once the broker is open and its data directory exists. Returns an error that prevents serving, or null.</summary>
     public string? Open(IAccess access)

@@ -27,6 +27,14 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
     public bool IsUnrestricted { get; } = !connection.Authenticator.Options.Authenticates
         || connection.Authenticator.Options.SuperUsers.Contains(identity.User);
 
+    /// <summary>The principals whose ACLs apply.</summary>
+    public Principals Principals => field ??= new Principals(identity.User, identity.Groups ?? []);
+
+    /// <summary>Why a token is not accepted although it is valid, or null. Without its groups, it might escape a DENY.</summary>
+    public string? GroupsProblem => identity is { Method: Identity.ByToken, Groups: null } && _auth.State.Rules.HasGroupDeny
+        ? "this node accepts no token, because it has no Auth:TokenGroupsClaim while an ACL denies something to a group"
+        : null;
+
     public bool HasTokenExpired => identity.ExpiresAt is { } end && _auth.Time.GetUtcNow() >= end;
 
     /// <summary>Why the identity is no longer valid, or null.</summary>
@@ -45,7 +53,7 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
                 return "the user was deleted, or has another password";
             }
 
-            return null;
+            return GroupsProblem;
         }
     }
 
@@ -138,6 +146,14 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
         ? CheckTopic(AccessOperation.Write, topic)
         : Deny(AccessOperation.Write, AccessResource.Topic, AccessRule.Any, $"the dead-letter topic of queue {ShownValue.Of(queue)}");
 
+    /// <summary>Audits and returns the denial of a schema. It names none of the schema's subjects.</summary>
+    public BrokerError DenySchema(int id) => Deny(
+        AccessOperation.Describe,
+        AccessResource.Topic,
+        AccessRule.Any,
+        $"a subject of schema {id}; that needs Describe on the topic that the record was first written to or, for a subject that is "
+        + "named after a record, on a topic of the subject's name");
+
     /// <summary>Requires the Create permission on the cluster or on the topic.</summary>
     public BrokerError? CheckCreateTopic(string topic) =>
         May(AccessOperation.Create, AccessResource.Cluster, AccessRule.ClusterName) ? null : CheckTopic(AccessOperation.Create, topic);
@@ -145,7 +161,7 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
     /// <summary>Requires Write on at least one topic, or IdempotentWrite on the cluster.</summary>
     public BrokerError? CheckProducerId() =>
         May(AccessOperation.IdempotentWrite, AccessResource.Cluster, AccessRule.ClusterName)
-        || _auth.State.Rules.AllowsSomeWrite(identity.Principal, Host)
+        || _auth.State.Rules.AllowsSomeWrite(Principals, Host)
             ? null
             : Deny(AccessOperation.Write, AccessResource.Topic, AccessRule.Any, "any topic");
 
@@ -173,7 +189,7 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
 
         if (!decisions.Operations.TryGetValue((resource, name), out int operations))
         {
-            operations = rules.OperationsOn(identity.Principal, Host, resource, name);
+            operations = rules.OperationsOn(Principals, Host, resource, name);
             if (name.Length <= AccessChecks.NameBytesMax && decisions.Operations.TryAdd((resource, name), operations))
             {
                 decisions.Count++;

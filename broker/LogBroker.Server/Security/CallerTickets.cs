@@ -21,6 +21,9 @@ internal sealed class CallerTickets(Func<AccessState> state)
     /// <summary>A lookup is this byte and the hash. The response is the caller as lines of text, or empty for an unknown ticket.</summary>
     private const byte FirstByte = 0xFF;
 
+    /// <summary>In place of a SCRAM mechanism, this word and the token's groups, separated by tabs.</summary>
+    private const string GroupsWord = "groups";
+
     /// <summary>Anyone can send a made-up ticket, and must not use up the requests that a node accepts from its peers.</summary>
     private const int LookupsMax = 4;
 
@@ -88,7 +91,9 @@ internal sealed class CallerTickets(Func<AccessState> state)
 
         Identity identity = caller.Identity;
         string expiresAt = identity.ExpiresAt?.ToString("O", CultureInfo.InvariantCulture) ?? "";
-        string mechanism = identity.Password?.Mechanism.Name ?? "";
+        string mechanism = identity.Groups is { } groups
+            ? string.Join('\t', groups.Prepend(GroupsWord))
+            : identity.Password?.Mechanism.Name ?? "";
         return Encoding.UTF8.GetBytes($"{identity.Method}\n{caller.Host}\n{expiresAt}\n{mechanism}\n{identity.User}");
     }
 
@@ -103,6 +108,7 @@ internal sealed class CallerTickets(Func<AccessState> state)
         var identity = new Identity(user, method)
         {
             ForwardedFor = IPAddress.Parse(host),
+            Groups = mechanism.Split('\t') is [GroupsWord, .. var groups] ? groups : null,
             ExpiresAt = expiresAt.Length == 0 ? null : DateTimeOffset.Parse(expiresAt, CultureInfo.InvariantCulture),
         };
         if (ScramMechanism.All.FirstOrDefault(known => known.Name == mechanism) is not { } scram)

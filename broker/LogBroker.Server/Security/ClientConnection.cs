@@ -80,6 +80,11 @@ internal sealed class ClientConnection(Authenticator auth, ListenerKind listener
             return Admit(NotReady);
         }
 
+        if (caller.GroupsProblem is { } problem)
+        {
+            return Admit(AuthResult.Failed(problem));
+        }
+
         auth.Audit.Authenticated(caller);
         return caller;
     }

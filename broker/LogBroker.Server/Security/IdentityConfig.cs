@@ -36,7 +36,9 @@ internal static partial class IdentityConfig
 
     /// <summary>A warning for each super user that may match no principal.</summary>
     public static IEnumerable<string> WarningsOf(string[] superUsers, PrincipalMapping mapping) => superUsers
-        .Select(user => AccessChecks.ProblemOfUser(user) ?? PrincipalChecks.WarningOf(user, mapping))
+        .Select(user => PrincipalNames.IsGroup(user)
+            ? $"{ShownValue.Of(user)} is taken for a user's name, because no group is a super user; give the group ACLs"
+            : AccessChecks.ProblemOfUser(user) ?? PrincipalChecks.WarningOf(user, mapping))
         .OfType<string>()
         .Select(warning => $"{SecurityKeys.SuperUsers.Name}: {warning}");
 
@@ -67,6 +69,7 @@ internal static partial class IdentityConfig
         {
             Keys = config.Text(SecurityKeys.TokenKeys),
             AuthorityFile = config.Text(SecurityKeys.TokenAuthority),
+            GroupsClaim = config.Text(SecurityKeys.TokenGroupsClaim),
             ClientIds = config.Text(SecurityKeys.TokenClientIds)
                 .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
         };
@@ -90,7 +93,7 @@ internal static partial class IdentityConfig
 
     /// <summary>Errors for settings that lack the setting they depend on.</summary>
     public static IEnumerable<ConfigError> CheckIneffectiveKeys(EffectiveConfig config) =>
-        ((ConfigKey[])[SecurityKeys.TokenKeys, SecurityKeys.TokenAuthority, SecurityKeys.TokenClientIds])
+        ((ConfigKey[])[SecurityKeys.TokenKeys, SecurityKeys.TokenAuthority, SecurityKeys.TokenClientIds, SecurityKeys.TokenGroupsClaim])
             .Where(key => config.Text(key).Length > 0 && config.Text(SecurityKeys.TokenIssuer).Length == 0)
             .Select(key => config.Error(key, "has no effect without Auth:TokenIssuer", "set that to the iss claim of the tokens"));
 

@@ -36,6 +36,9 @@ internal sealed record SecurityOptions
     /// <summary>Null when tokens are not accepted.</summary>
     public TokenOptions? Tokens { get; init; }
 
+    /// <summary>The claim that lists a token's groups; "" if nobody has groups.</summary>
+    public string GroupsClaim => Tokens?.GroupsClaim ?? "";
+
     /// <summary>The bytes that listeners allow for a token, on top of their limits for unauthenticated requests.</summary>
     public int TokenBytesMax => Tokens is null ? 0 : Limits.TokenBytesMax;
 

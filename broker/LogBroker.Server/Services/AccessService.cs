@@ -30,6 +30,7 @@ internal sealed class AccessService(IBroker broker)
         Principal = context.Caller.Identity.Principal,
         Method = context.Caller.Identity.Method,
         Unrestricted = context.Caller.IsUnrestricted,
+        Groups = { context.Caller.Identity.Groups ?? [] },
     });
 
     private Task<SetUserResponse> SetUser(SetUserRequest request, ServerCallContext context)

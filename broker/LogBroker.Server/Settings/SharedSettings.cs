@@ -1,6 +1,8 @@
 using System.Buffers.Text;
 using System.IO.Hashing;
 using System.Text;
+using LogBroker.Metadata;
+using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Server.Configuration;
 using LogBroker.Server.Security;
@@ -27,6 +29,7 @@ internal static class SharedSettings
         (ConsoleKeys.SampleInterval.Name, options => $"{options.Config.Number(ConsoleKeys.SampleInterval)}"),
         (ListenerKeys.Grpc.Name, options => ListenerNames(options, ListenerKind.Grpc)),
         (ListenerKeys.Kafka.Name, options => ListenerNames(options, ListenerKind.Kafka)),
+        (SecurityKeys.TokenGroupsClaim.Name, options => options.Config.Text(SecurityKeys.TokenGroupsClaim)),
     ];
 
     public static IEnumerable<string> Names => All.Select(setting => setting.Name);
@@ -50,6 +53,14 @@ internal static class SharedSettings
                 yield return $"{All[at].Name} must be the same on every node, but has one value on {string.Join(", another on ", groups)}";
             }
         }
+    }
+
+    /// <summary>The first other member that has not registered this claim for the groups of tokens, or null.</summary>
+    public static NodeId? FindPeerWithoutGroupsClaim(ClusterDescription cluster, string claim)
+    {
+        int at = Array.FindIndex(All, setting => setting.Name == SecurityKeys.TokenGroupsClaim.Name);
+        return cluster.Nodes.Where(node => node.Node != cluster.Self)
+            .FirstOrDefault(node => node.Registered?.SettingDigests.ElementAtOrDefault(at) != Digest(claim))?.Node;
     }
 
     private static string ListenerNames(BrokerOptions options, ListenerKind kind) =>

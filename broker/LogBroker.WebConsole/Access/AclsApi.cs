@@ -22,7 +22,7 @@ internal static class AclsApi
     public static async Task<object> PlanAsync(ApiCall call)
     {
         AccessRule[] rules = [.. (await ReadAsync(call)).Add.Select(Checked)];
-        return new { Add = rules, Warning = rules is [var first, ..] ? PrincipalNames.WarningOf(AclRules.UserOf(first.Principal)) : null };
+        return new { Add = rules, Warning = rules is [var first, ..] ? PrincipalNames.WarningOf(first) : null };
     }
 
     /// <summary>Adds before it deletes, so that a replaced ACL leaves no gap in what it allows or denies.</summary>
@@ -61,8 +61,7 @@ internal static class AclsApi
             : Normalized(rule);
     }
 
-    private static AccessRule Normalized(AccessRule rule) =>
-        rule with { Principal = AccessRule.UserPrefix + AclRules.UserOf(rule.Principal) };
+    private static AccessRule Normalized(AccessRule rule) => rule with { Principal = AclRules.PrincipalOf(rule.Principal) };
 
     private static AccessRuleFilter FilterOf(AccessRule rule) => new()
     {

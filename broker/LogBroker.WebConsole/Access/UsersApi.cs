@@ -11,12 +11,12 @@ internal static class UsersApi
     /// <summary>The broker audits each denial, and these pages refresh themselves.</summary>
     private static readonly TimeSpan DeniedInterval = TimeSpan.FromMinutes(10);
 
-    /// <summary>The users who have a password, and those who only have ACLs: certificate and token users are not stored.</summary>
+    /// <summary>The users who have a password, and the users and groups that only have ACLs, as these are not stored.</summary>
     public static async Task<object> ListAsync(ApiCall call)
     {
         HashSet<string> passwords = [.. (await call.Client.Access.ListUsersAsync(call.Cancellation)).Select(user => user.Name)];
         ILookup<string, AccessRule> rules =
-            (await call.Client.Access.ListRulesAsync(null, call.Cancellation)).ToLookup(rule => AclRules.UserOf(rule.Principal));
+            (await call.Client.Access.ListRulesAsync(null, call.Cancellation)).ToLookup(rule => AclRules.NameOf(rule.Principal));
         bool seesConfig = await QuotasAsync(call) is not null;
         return passwords.Union(rules.Select(user => user.Key)).Order(StringComparer.Ordinal).Select(name => new
         {
@@ -70,7 +70,7 @@ internal static class UsersApi
     }
 
     private static Task<IReadOnlyList<AccessRule>> RulesOfAsync(ApiCall call, string user) =>
-        call.Client.Access.ListRulesAsync(new AccessRuleFilter { Principal = AccessRule.UserPrefix + user }, call.Cancellation);
+        call.Client.Access.ListRulesAsync(new AccessRuleFilter { Principal = AclRules.PrincipalOf(user) }, call.Cancellation);
 
     /// <summary>Null without the permission.</summary>
     private static async Task<IReadOnlyList<QuotaDescription>?> QuotasAsync(ApiCall call)

@@ -11,14 +11,15 @@ internal static class AclCommands
     {
         Add(
             AccessPermission.Allow,
-            "Grant permissions to a user.",
+            "Grant permissions to a user or group.",
             ("acl allow shop --producer --topic orders", "write to a topic"),
             ("acl allow billing --consumer -t orders -g billing", "read it with a group"),
             ("acl allow shop --operation all --topic shop. --prefix", "everything on topics that begin with shop."),
+            ("acl allow Group:sales --consumer -t orders -g reports", "for tokens that list the group sales"),
             ("acl allow monitor --operation describe --cluster", "cluster status and cluster health")),
         Add(
             AccessPermission.Deny,
-            "Deny permissions to a user. This overrides allow rules.",
+            "Deny permissions to a user or group. This overrides allow rules.",
             ("acl deny shop --operation delete --topic '*'", "may not delete topics or records")),
         List(),
         Delete(),
@@ -40,7 +41,11 @@ internal static class AclCommands
 
                 await using LogBrokerClient client = await UserCommands.ConnectAsync(context, ct);
                 await client.Access.CreateRulesAsync(rules, ct);
-                UserNames.WarnIfUnmatchable(context, rules[0].Principal[AccessRule.UserPrefix.Length..]);
+                if (PrincipalNames.WarningOf(rules[0]) is { } warning)
+                {
+                    context.Info("warning: " + warning);
+                }
+
                 foreach (var rule in rules)
                 {
                     ChangeConfirmation.DiffLine(context, '+', AclRules.TextOf(rule));

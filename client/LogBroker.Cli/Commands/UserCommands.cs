@@ -22,6 +22,7 @@ internal static class UserCommands
             {
                 { "principal", caller.Principal },
                 { "method", caller.Method },
+                { "groups", caller.Groups, caller.Groups.Count == 0 ? "none" : string.Join(", ", caller.Groups) },
                 { "unrestricted", caller.IsUnrestricted, caller.IsUnrestricted ? "yes" : "no" },
                 { "servers", context.Servers },
             });

@@ -7,7 +7,12 @@ namespace LogBroker.Cli;
 /// <summary>The options of <c>acl</c>. The same options create ACLs and filter them.</summary>
 internal sealed class RuleOptions
 {
-    private readonly Argument<string?> _user = new("user") { HelpName = "USER", Description = "A user, or '*' for every user." };
+    private readonly Argument<string?> _user = new("user")
+    {
+        HelpName = "USER",
+        Description = "A user, '*' for every user, or Group:NAME for a group of the identity provider.",
+    };
+
     private readonly Option<string[]> _topics = Options.Repeatable("--topic", "-t", "TOPIC", "A topic, or '*' for every topic.");
     private readonly Option<string[]> _groups = Options.Repeatable("--group", "-g", "GROUP", "A group, or '*' for every group.");
     private readonly Option<string[]> _transactionalIds = Options.Repeatable(
@@ -68,7 +73,7 @@ internal sealed class RuleOptions
     {
         var common = new AccessRuleFilter
         {
-            Principal = given.GetValue(_user) is { } user ? AccessRule.UserPrefix + UserNames.WithoutPrefix(user, "USER") : null,
+            Principal = given.GetValue(_user) is { } user ? UserNames.PrincipalOf(user, "USER") : null,
             Host = given.GetValue(_host) is { } host ? NotEmpty(host, _host) : null,
             Pattern = given.GetValue(_prefix) ? AccessPattern.Prefixed : null,
         };

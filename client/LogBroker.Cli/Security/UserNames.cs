@@ -23,6 +23,13 @@ internal static class UserNames
         }
     }
 
+    /// <summary>Parses <c>NAME</c>, <c>User:NAME</c> or <c>Group:NAME</c>.</summary>
+    public static string PrincipalOf(string text, string field)
+    {
+        _ = WithoutPrefix(text, field);
+        return AclRules.PrincipalOf(text);
+    }
+
     /// <summary>The name without <c>User:</c>. Names from tokens and certificates may have colons.</summary>
     public static string WithoutPrefix(string text, string field)
     {

@@ -26,7 +26,7 @@ public sealed class AccessAdmin
     public async Task<CallerDescription> WhoAmIAsync(CancellationToken cancellationToken = default)
     {
         WhoAmIResponse response = await CallAsync(AccessMethods.WhoAmI, new(), Query, cancellationToken).ConfigureAwait(false);
-        return new CallerDescription(response.Principal, response.Method, response.Unrestricted);
+        return new CallerDescription(response.Principal, response.Method, response.Unrestricted) { Groups = response.Groups.ToArray() };
     }
 
     /// <summary>Creates a user, or replaces the password (8 to 1,024 bytes). A client without TLS sends it unencrypted.</summary>

@@ -6,7 +6,11 @@ namespace LogBroker.Client;
 /// <param name="Principal"><c>User:NAME</c>; <c>User:ANONYMOUS</c> on a node without authentication.</param>
 /// <param name="Method"><c>certificate</c>, <c>password</c>, <c>token</c> or <c>none</c>.</param>
 /// <param name="IsUnrestricted">True for a super user, and for every caller on a node without authentication.</param>
-public sealed record CallerDescription(string Principal, string Method, bool IsUnrestricted);
+public sealed record CallerDescription(string Principal, string Method, bool IsUnrestricted)
+{
+    /// <summary>The groups that its token lists, without <c>Group:</c>. Passwords and certificates have none.</summary>
+    public IReadOnlyList<string> Groups { get; init; } = [];
+}
 
 /// <summary>A user who has a password.</summary>
 /// <param name="Name">The name, without <c>User:</c>.</param>

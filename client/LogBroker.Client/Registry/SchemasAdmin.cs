@@ -29,12 +29,12 @@ public sealed class SchemasAdmin
 
     internal SchemasAdmin(BrokerCalls calls) => _calls = calls;
 
-    /// <summary>Returns the schema of an id. It never changes, so callers may cache it.</summary>
+    /// <summary>Returns the schema of an id, to those who may describe one of its subjects. It never changes.</summary>
     /// <exception cref="LogBrokerException">With <see cref="ErrorCode.UnknownSchema"/> if there is none.</exception>
     public Task<ResolvedSchema> GetAsync(int id, CancellationToken cancellationToken = default) =>
         GetAsync(new GetSchemaRequest { Id = id }, cancellationToken);
 
-    /// <summary>Returns the schema of a guid. It never changes, so callers may cache it.</summary>
+    /// <summary>Returns the schema of a guid, to those who may describe one of its subjects. It never changes.</summary>
     /// <exception cref="LogBrokerException">With <see cref="ErrorCode.UnknownSchema"/> if there is none.</exception>
     public Task<ResolvedSchema> GetByGuidAsync(Guid schemaGuid, CancellationToken cancellationToken = default) =>
         GetAsync(new GetSchemaRequest { Guid = schemaGuid.ToString() }, cancellationToken);

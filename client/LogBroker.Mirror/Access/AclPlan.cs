@@ -54,9 +54,10 @@ internal sealed class AclPlan
             return plan;
         }
 
-        bool mapsSubjects = acls.Any(HasSubject) && (await clusters.Target.Cluster.ListConfigAsync(ct))
-            .Any(c => c is { Key: "Auth:PrincipalMappingRules", Value.Length: > 0 });
-        plan.PlanAdditions(acls, existing, [.. topics.Where(t => t.Mirror is null).Select(t => t.Name)], mapsSubjects);
+        string[] settings = acls.Any(acl => HasSubject(acl) || PrincipalNames.IsGroup(acl.Principal))
+            ? [.. (await clusters.Target.Cluster.ListConfigAsync(ct)).Where(c => c.Value is { Length: > 0 }).Select(c => c.Key)]
+            : [];
+        plan.PlanAdditions(acls, existing, [.. topics.Where(t => t.Mirror is null).Select(t => t.Name)], settings);
         plan.PlanRemovals(onlyInTarget, MirrorSourceId.FindPromoted(topics, plan._sourceClusterId));
         return plan;
     }
@@ -89,21 +90,27 @@ internal sealed class AclPlan
             Permission = acl.IsDeny ? AccessPermission.Deny : AccessPermission.Allow,
         };
 
-    private static bool HasSubject(SourceAcl acl) => PrincipalNames.IsSubject(acl.Principal[(acl.Principal.IndexOf(':') + 1)..]);
+    private static bool HasSubject(SourceAcl acl) =>
+        PrincipalNames.IsUser(acl.Principal) && PrincipalNames.IsSubject(acl.Principal[AccessRule.UserPrefix.Length..]);
 
     private static bool Applies(AccessRule rule) => Enum.IsDefined(rule.Resource) && Enum.IsDefined(rule.Operation);
 
-    private static string? FindObstacle(SourceAcl acl, bool mapsSubjects) => acl switch
+    /// <summary>Why an ACL cannot be copied to a target on which these settings are set, or null.</summary>
+    private static string? FindObstacle(SourceAcl acl, string[] settings) => acl switch
     {
         _ when !Applies(RuleOf(acl)) => "LogBroker has no such resource or operation",
-        _ when !acl.Principal.StartsWith(AccessRule.UserPrefix, StringComparison.Ordinal) => "only User: principals are supported",
+        _ when !PrincipalNames.IsUser(acl.Principal) && !PrincipalNames.IsGroup(acl.Principal) =>
+            "only User: and Group: principals are supported",
+        _ when PrincipalNames.IsGroup(acl.Principal) && !settings.Contains("Auth:TokenGroupsClaim") =>
+            "the target reads no groups from tokens; set Auth:TokenGroupsClaim there",
+        { Principal: AccessRule.GroupPrefix + AccessRule.Any } => "* is no wildcard for groups",
         _ when acl.Host != AccessRule.Any && !IPAddress.TryParse(acl.Host, out _) => "its host is not an IP address",
-        _ when HasSubject(acl) && !mapsSubjects =>
+        _ when HasSubject(acl) && !settings.Contains("Auth:PrincipalMappingRules") =>
             "the target names a certificate's user by its common name; set Auth:PrincipalMappingRules=DEFAULT there",
         _ => null,
     };
 
-    private void PlanAdditions(IReadOnlyList<SourceAcl> acls, IReadOnlyList<MirroredRule> existing, string[] writable, bool mapsSubjects)
+    private void PlanAdditions(IReadOnlyList<SourceAcl> acls, IReadOnlyList<MirroredRule> existing, string[] writable, string[] settings)
     {
         // An ACL that only another source's mirror has added is added again, so that it stays when that source loses it.
         HashSet<AccessRule> present = [.. existing.Where(r => r.Sources.Count == 0 || r.Sources.Contains(SourceId)).Select(r => r.Rule)];
@@ -111,7 +118,7 @@ internal sealed class AclPlan
         foreach (SourceAcl acl in acls)
         {
             AccessRule rule = RuleOf(acl);
-            if (FindObstacle(acl, mapsSubjects) is { } obstacle)
+            if (FindObstacle(acl, settings) is { } obstacle)
             {
                 allowsTooMuch |= acl.IsDeny && Applies(rule);
                 string shown = $"{ShownValue.Of(acl.Principal)} {acl.Operation} {acl.ResourceType} {ShownValue.Of(acl.ResourceName)}";

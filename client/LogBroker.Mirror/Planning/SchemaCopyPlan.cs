@@ -88,7 +88,7 @@ internal sealed record SchemaCopyPlan(int? VersionsToCopy, IReadOnlyList<MirrorN
 
     private static async Task<string> DescribeUnreadAsync(MirrorClusters clusters, SchemaId id, CancellationToken ct)
     {
-        string finding = await clusters.Target.Schemas.TryGetAsync(id, ct) is null
+        string finding = await clusters.Target.Schemas.TryGetVisibleAsync(id, ct) is null
             ? "which the target lacks"
             : "which the target may know as another schema";
         return finding + (clusters.Options.CopiesSchemas ? "; to copy schemas, add --source-registry URL" : "; --no-schemas copies none");

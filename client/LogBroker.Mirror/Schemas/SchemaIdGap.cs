@@ -23,7 +23,7 @@ internal static class SchemaIdGap
             string cluster = (await target.Cluster.GetMetadataAsync([], ct)).ClusterId;
             string text = $$"""{"type":"record","name":"SkippedIds","doc":"Cluster {{cluster}} was promoted.","fields":[]}""";
             int highest = Math.Max(sourceHighestId, await FindHighestIdAsync(target.Schemas, ct));
-            StoredSchema? last = highest > 0 ? await target.Schemas.TryGetAsync(new SchemaId(highest), ct) : null;
+            StoredSchema? last = highest > 0 ? await target.Schemas.TryGetVisibleAsync(new SchemaId(highest), ct) : null;
             if (last?.Definition.Text.Contains(cluster, StringComparison.Ordinal) == true || highest >= int.MaxValue - (2 * Size))
             {
                 return;

@@ -212,7 +212,7 @@ internal sealed class SchemaImport(SchemasAdmin target, Action<string> notify)
         {
             if (!_hasHidden.TryGetValue(guid, out bool isInTarget))
             {
-                isInTarget = (await target.TryGetAsync(new SchemaId(id), ct))?.Guid == guid;
+                isInTarget = (await target.TryGetVisibleAsync(new SchemaId(id), ct))?.Guid == guid;
                 _hasHidden[guid] = isInTarget;
             }
 

@@ -29,6 +29,19 @@ internal static class SchemaLookup
         }
     }
 
+    /// <summary>Returns null also if the user may describe none of the schema's subjects. An import of a taken id is refused.</summary>
+    public static async Task<StoredSchema?> TryGetVisibleAsync(this SchemasAdmin registry, SchemaId id, CancellationToken ct)
+    {
+        try
+        {
+            return await registry.TryGetAsync(id, ct);
+        }
+        catch (LogBrokerException e) when (e.Reason == ErrorCode.NotAuthorized)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Returns a subject's versions, including soft-deleted ones; none if the subject does not exist.</summary>
     public static async Task<IReadOnlyList<SchemaVersion>> AllVersionsAsync(
         this SchemasAdmin registry, string subject, CancellationToken ct)
@@ -45,7 +58,7 @@ internal static class SchemaLookup
 
     public static async Task<SchemaMatch> CompareAsync(this SchemasAdmin registry, SourceVersion version, CancellationToken ct)
     {
-        if (await registry.TryGetAsync(new SchemaId(version.Version.Id), ct) is not { } stored)
+        if (await registry.TryGetVisibleAsync(new SchemaId(version.Version.Id), ct) is not { } stored)
         {
             return SchemaMatch.Missing;
         }

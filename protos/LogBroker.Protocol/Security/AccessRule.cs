@@ -77,7 +77,9 @@ public enum AccessPermission
 }
 
 /// <summary>An ACL, as in Kafka. Anything that no ACL allows is denied.</summary>
-/// <param name="Principal"><c>User:NAME</c>, or <c>User:*</c> for every authenticated user.</param>
+/// <param name="Principal">
+/// <c>User:NAME</c>, <c>User:*</c> for every authenticated user, or <c>Group:NAME</c> for those whose token lists that group.
+/// </param>
 /// <param name="Operation">The operation that is allowed or denied.</param>
 /// <param name="Resource">The resource type.</param>
 /// <param name="Name">The resource's name, a prefix of it, or <see cref="Any"/>.</param>
@@ -89,8 +91,11 @@ public sealed record AccessRule(string Principal, AccessOperation Operation, Acc
     /// <summary>The name of the cluster in rules, as Kafka's tools write it.</summary>
     public const string ClusterName = "kafka-cluster";
 
-    /// <summary>The prefix of every principal.</summary>
+    /// <summary>The prefix of a user's principal.</summary>
     public const string UserPrefix = "User:";
+
+    /// <summary>The prefix of the principal of an identity provider's group.</summary>
+    public const string GroupPrefix = "Group:";
 
     /// <summary>The pattern type of the name; literal by default.</summary>
     public AccessPattern Pattern { get; init; } = AccessPattern.Literal;

@@ -17,12 +17,15 @@ internal interface IForwardedRequestHandler : IKafkaHandler
 
 /// <summary>
 /// Forwards requests to the node that can execute them. Format: int16 key, int16 version, the caller as three strings (user, method,
-/// address), and the message. The response is the bare message, or empty if that node does not support the request.
+/// address), and the message. For a caller with groups, the byte 1, an int32 count and their names come first. The response is the bare
+/// message, or empty if that node does not support the request.
 /// </summary>
 internal static class ForwardedRequests
 {
     /// <summary>The high byte of every API key.</summary>
     private const byte FirstByte = 0;
+
+    private const byte FirstByteWithGroups = 1;
 
     /// <summary>Executes a request on another node.</summary>
     public static async ValueTask<Result<TResponse>> ForwardAsync<TRequest, TResponse>(
@@ -49,7 +52,10 @@ internal static class ForwardedRequests
     public static void Serve(IBroker broker, Authenticator auth, IEnumerable<IKafkaHandler> handlers)
     {
         var byApi = handlers.OfType<IForwardedRequestHandler>().ToDictionary(h => (short)h.Api);
-        broker.NodeCalls.SetHandler(FirstByte, async (request, cancellation) =>
+        broker.NodeCalls.SetHandler(FirstByte, RespondAsync);
+        broker.NodeCalls.SetHandler(FirstByteWithGroups, RespondAsync);
+
+        async Task<ReadOnlyMemory<byte>> RespondAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
         {
             try
             {
@@ -61,7 +67,7 @@ internal static class ForwardedRequests
             {
                 return ReadOnlyMemory<byte>.Empty;
             }
-        });
+        }
     }
 
     private static Task<IKafkaMessage>? Execute(
@@ -72,9 +78,10 @@ internal static class ForwardedRequests
         out short version)
     {
         var reader = new KafkaReader(request);
+        List<string>? groups = request.FirstSpan[0] == FirstByteWithGroups ? ReadGroups(ref reader) : null;
         short key = reader.Int16();
         version = reader.Int16();
-        var identity = new Identity(reader.String(isFlexible: false), reader.String(isFlexible: false));
+        var identity = new Identity(reader.String(isFlexible: false), reader.String(isFlexible: false)) { Groups = groups };
 
         // A node without authentication neither verifies identities nor checks permissions, so both nodes must be in the same mode.
         if (!IPAddress.TryParse(reader.String(isFlexible: false), out IPAddress? host)
@@ -90,10 +97,32 @@ internal static class ForwardedRequests
             : null;
     }
 
+    private static List<string> ReadGroups(ref KafkaReader reader)
+    {
+        _ = reader.Int8();
+        List<string> groups = [];
+        for (int left = reader.Int32(); left > 0; left--)
+        {
+            groups.Add(reader.String(isFlexible: false));
+        }
+
+        return groups;
+    }
+
     private static ReadOnlyMemory<byte> Write(KafkaApi api, short version, Caller caller, IKafkaMessage message)
     {
         var bytes = new ArrayBufferWriter<byte>();
         var writer = new KafkaWriter(bytes);
+        if (caller.Identity.Groups is { } groups)
+        {
+            writer.Int8((sbyte)FirstByteWithGroups);
+            writer.Int32(groups.Count);
+            foreach (string group in groups)
+            {
+                writer.String(group, isFlexible: false);
+            }
+        }
+
         writer.Int16((short)api);
         writer.Int16(version);
         writer.String(caller.Identity.User, isFlexible: false);

@@ -29,6 +29,9 @@ internal sealed record Identity(string User, string Method)
     /// <summary>The address of the HTTP caller on whose behalf a node calls; null for a client that calls for itself.</summary>
     public IPAddress? ForwardedFor { get; init; }
 
+    /// <summary>The groups that the token lists. Null without a token, and if its node has no <c>Auth:TokenGroupsClaim</c>.</summary>
+    public IReadOnlyList<string>? Groups { get; init; }
+
     /// <summary>When the token expires, or null.</summary>
     public DateTimeOffset? ExpiresAt { get; init; }
 

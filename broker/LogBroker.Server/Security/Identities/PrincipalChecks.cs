@@ -1,13 +1,17 @@
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Configuration;
 using LogBroker.Server.Process;
 using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Server.Security;
 
-/// <summary>Finds names in ACLs and quotas that match no user. Rejects them if that is certain, else warns. Thread-safe.</summary>
+/// <summary>Finds names in ACLs and quotas that match no client. Rejects them if that is certain, else warns. Thread-safe.</summary>
 internal sealed class PrincipalChecks(SecurityOptions options, Func<AccessState> state, ILogger log)
 {
+    /// <summary>Returns another member that has not registered a claim for groups, or null.</summary>
+    public Func<string, NodeId?> FindPeerWithoutClaim { get; set; } = _ => null;
+
     /// <summary>The reason why a name may match no user, or null.</summary>
     public static string? WarningOf(string user, PrincipalMapping mapping)
     {
@@ -27,7 +31,7 @@ internal sealed class PrincipalChecks(SecurityOptions options, Func<AccessState>
     /// <summary>
     /// Returns the reason to reject a change, or null. Any user name is allowed if tokens are accepted or authentication is off.
     /// </summary>
-    public BrokerError? Check(AccessChange change) => AccessChecks.Check(change) ?? (
+    public BrokerError? Check(AccessChange change) => AccessChecks.Check(change) ?? CheckGroupDeny(change) ?? (
         options is { Authenticates: true, Tokens: null } && UnknownUserOf(change) is { } user && PrincipalNames.IsSubject(user)
         && options.Principals.ProblemOfSubject(user) is { } problem
             ? new BrokerError(ErrorCode.InvalidArgument, $"user {ShownValue.Of(user)} would match no client: {problem}")
@@ -42,16 +46,35 @@ internal sealed class PrincipalChecks(SecurityOptions options, Func<AccessState>
         }
     }
 
-    private static bool IsUser(string principal) => principal.StartsWith(AccessRule.UserPrefix, StringComparison.Ordinal);
+    /// <summary>A group's DENY protects only if every node reads the same groups from a token.</summary>
+    private BrokerError? CheckGroupDeny(AccessChange change)
+    {
+        if (change is not AccessChange.OfRule(var rule, true) || !PrincipalNames.IsGroupDeny(rule))
+        {
+            return null;
+        }
+
+        ConfigKey key = SecurityKeys.TokenGroupsClaim;
+        string claim = options.GroupsClaim;
+        string? problem = claim.Length == 0 ? "the controller has none"
+            : FindPeerWithoutClaim(claim) is { } peer ? $"node {peer} has not registered {ShownValue.Of(claim)}"
+            : null;
+        return problem is null ? null : new BrokerError(
+            ErrorCode.InvalidArgument,
+            $"a DENY for {ShownValue.Of(rule.Principal)} needs the same {key.Name} on every node, but {problem}; set it, or deny users");
+    }
 
     private string? WarningOf(AccessChange change)
     {
-        if (change is AccessChange.OfRule({ Principal: var principal }, true) && !IsUser(principal))
+        if (change is not AccessChange.OfRule(var rule, true) || PrincipalNames.IsUser(rule.Principal))
         {
-            return $"the ACL for {ShownValue.Of(principal)} matches no client: every principal is User:NAME";
+            return UnknownUserOf(change) is { } user ? WarningOf(user, options.Principals) : null;
         }
 
-        return UnknownUserOf(change) is { } user ? WarningOf(user, options.Principals) : null;
+        string unmatched = $"the ACL for {ShownValue.Of(rule.Principal)} matches no client";
+        return !PrincipalNames.IsGroup(rule.Principal) ? $"{unmatched}: every principal is User:NAME or Group:NAME"
+            : options.GroupsClaim.Length == 0 ? $"{unmatched} until {SecurityKeys.TokenGroupsClaim.Name} is set"
+            : PrincipalNames.WarningOf(rule);
     }
 
     /// <summary>
@@ -61,7 +84,8 @@ internal sealed class PrincipalChecks(SecurityOptions options, Func<AccessState>
     {
         string? user = change switch
         {
-            AccessChange.OfRule(var rule, true) when IsUser(rule.Principal) => rule.Principal[AccessRule.UserPrefix.Length..],
+            AccessChange.OfRule(var rule, true) when PrincipalNames.IsUser(rule.Principal) =>
+                rule.Principal[AccessRule.UserPrefix.Length..],
             AccessChange.OfQuota(var entity, _, not null) => entity.User,
             _ => null,
         };

@@ -17,6 +17,9 @@ internal sealed record TokenOptions(string Issuer, string Audience, string UserC
     /// <summary>The OAuth clients whose tokens are accepted without an audience, which Amazon Cognito does not give them.</summary>
     public IReadOnlyList<string> ClientIds { get; init; } = [];
 
+    /// <summary>The claim that lists the user's groups; "" if tokens have no groups.</summary>
+    public string GroupsClaim { get; init; } = "";
+
     /// <summary>True when <see cref="Keys"/> names a file.</summary>
     public bool HasKeyFile => Keys.Length > 0 && !Keys.Contains("://", StringComparison.Ordinal);
 }
@@ -68,9 +71,13 @@ internal sealed class Tokens(TokenOptions options, TimeProvider time, ILogger lo
             return AuthResult.Failed("the token " + ProblemOf(result.Exception, token));
         }
 
-        return token.TryGetPayloadValue(options.UserClaim, out string? user) && user is not null
-            ? AuthResult.Of(new Identity(user, Identity.ByToken) { ExpiresAt = DateTimeUtil.Add(token.ValidTo, options.ClockSkew) })
-            : AuthResult.Failed($"the token has no claim {ShownValue.Of(options.UserClaim)} with the user's name");
+        if (!token.TryGetPayloadValue(options.UserClaim, out string? user) || user is null)
+        {
+            return AuthResult.Failed($"the token has no claim {ShownValue.Of(options.UserClaim)} with the user's name");
+        }
+
+        var identity = new Identity(user, Identity.ByToken) { ExpiresAt = DateTimeUtil.Add(token.ValidTo, options.ClockSkew) };
+        return options.GroupsClaim.Length == 0 ? AuthResult.Of(identity) : TokenGroups.Add(identity, token, options.GroupsClaim);
     }
 
     public void Dispose() => _keys.Dispose();

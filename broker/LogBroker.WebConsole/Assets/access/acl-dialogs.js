@@ -73,7 +73,7 @@ function form(choices, user, old, changed) {
     return {
         title: old ? 'Change an ACL' : 'New ACL',
         content: [
-            h('div.pair', field('User', input({ name: 'user', value: user, required: true, placeholder: '* for all' })),
+            h('div.pair', field('User', input({ name: 'user', value: user, required: true, placeholder: '* or Group:NAME' })),
                 field('Permission', select({ name: 'permission', value: given.permission }, [['allow', 'Allow'], ['deny', 'Deny']]))),
             h('div.pair', field('Resource', resource), field('Match', pattern)),
             field('Name', name), operations,

@@ -20,7 +20,7 @@ import { badge, heading, links, notice } from '../shared/widgets.js';
 export const resources = { topic: 'topic', group: 'group', transactionalId: 'transactional id', cluster: 'cluster' };
 
 /** @param {Rule} rule */
-export const userOf = rule => rule.principal.replace(/^User:/, '');
+export const userOf = rule => rule.principal.replace(/^User:(?!user:|group:)/i, '');
 
 /** @param {string} name */
 export const userTitle = name => (name === '*' ? 'All users' : name);

@@ -98,7 +98,7 @@ export function userView(context) {
             known.resources.length ? table('Table of permissions', resourceColumns(user), known.resources)
                 : h('p', 'No ACL allows anything.'),
             h('small', known.hasMoreResources && `These are the first ${known.resources.length} resources. `,
-                'A more specific ACL can add to a prefix, or deny a part of it. ',
+                'A more specific ACL can add to a prefix, or deny a part of it. So can the ACLs of the groups in a token. ',
                 known.isSuperUser === null && 'No ACL limits a super user; you may not see who is one.')),
         section('Check a resource', kept(form), known.checked && table('Table of reasons', permissionColumns, known.checked)),
     ];

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using LogBroker.Client;
 using LogBroker.Mirror;
+using LogBroker.Mirror.Access;
 using LogBroker.Mirror.Promoting;
 using LogBroker.Mirror.Running;
 using LogBroker.Mirror.Source.Client;
@@ -49,6 +50,22 @@ public sealed class MirrorPermissionTests : IAsyncLifetime
         Assert.Equal(copy.Partitions[0].HighWatermark, (await _west.Admin.Schemas.ListSubjectsAsync()).Count);
     }
 
+    [HeavyFact]
+    public async Task The_ACLs_of_groups_are_copied_once_the_target_has_the_claim()
+    {
+        var allow = new AccessRule("Group:CN=sales,O=Example", AccessOperation.Read, AccessResource.Topic, "orders");
+        AccessRule[] rules = [allow, allow with { Principal = "Group:interns", Permission = AccessPermission.Deny }];
+        await _east.RestartAsync("--auth:tokengroupsclaim", "groups");
+        await _east.Admin.Access.CreateRulesAsync(rules);
+        await GrantAsync(_east, denied: "", "Describe Cluster *");
+
+        Assert.Contains(await CopyAclsAsync(), note => note.Text.Contains("set Auth:TokenGroupsClaim there", StringComparison.Ordinal));
+        Assert.Empty(await _west.Admin.Access.ListRulesAsync());
+        await _west.RestartAsync("--auth:tokengroupsclaim", "roles");
+        Assert.Empty(await CopyAclsAsync());
+        Assert.Equal([.. rules, RuleOf("Describe Cluster *")], await _west.Admin.Access.ListRulesAsync());
+    }
+
     private static AccessRule RuleOf(string text)
     {
         string[] words = text.Split(' ');
@@ -76,7 +93,7 @@ public sealed class MirrorPermissionTests : IAsyncLifetime
         await producer.ProduceAsync("jobs", new ProducerRecord(new byte[] { 0, 0, 0, 0, 1, 2 }));
     }
 
-    private async Task MirrorAndPromoteAsync()
+    private async Task<KafkaSource> OpenSourceAsync()
     {
         using var directory = new TestDirectory();
         await File.WriteAllLinesAsync(
@@ -85,7 +102,20 @@ public sealed class MirrorPermissionTests : IAsyncLifetime
                 "security.protocol=SASL_SSL", "sasl.mechanism=PLAIN", "ssl.truststore.location=" + _east.AuthorityFile,
                 $"sasl.jaas.config=Module required username=\"{User}\" password=\"{SecuredServer.Password}\";",
             ]);
-        await using var source = KafkaSource.Open(_east.Server.KafkaAddress, directory.File("source.properties"));
+        return KafkaSource.Open(_east.Server.KafkaAddress, directory.File("source.properties"));
+    }
+
+    private async Task<List<MirrorNote>> CopyAclsAsync()
+    {
+        await using KafkaSource source = await OpenSourceAsync();
+        AclPlan plan = await AclPlan.ReadAsync(new MirrorClusters(source, _west.Admin, new MirrorOptions()), default);
+        await plan.ApplyAsync(_west.Admin, default);
+        return plan.Notes;
+    }
+
+    private async Task MirrorAndPromoteAsync()
+    {
+        await using KafkaSource source = await OpenSourceAsync();
         await using LogBrokerClient target = _west.Client(Credentials.Password(User, SecuredServer.Password));
         var options = new MirrorOptions { SyncInterval = TimeSpan.FromMilliseconds(100), Notify = _messages.Enqueue };
         var clusters = new MirrorClusters(source, target, options);

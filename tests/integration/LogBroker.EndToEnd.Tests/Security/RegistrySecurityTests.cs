@@ -27,7 +27,8 @@ public sealed class RegistrySecurityTests(SecuredServer secured)
         [
             ("POST /subjects/baker-value/versions", body, HttpStatusCode.OK),
             ("PUT /config/baker-key", new { compatibility = "FULL" }, HttpStatusCode.OK),
-            ($"GET /schemas/ids/{id}", null, HttpStatusCode.OK),
+            ($"GET /schemas/ids/{id}", null, HttpStatusCode.Forbidden),
+            ($"GET /schemas/ids/{id}/schema", null, HttpStatusCode.Forbidden),
             ("POST /subjects/baker-other/versions", body, HttpStatusCode.Forbidden),
             ("POST /subjects/baker-key/versions", withReference, HttpStatusCode.Forbidden),
             ("GET /subjects/salaries-value/versions/1", null, HttpStatusCode.Forbidden),
@@ -51,6 +52,43 @@ public sealed class RegistrySecurityTests(SecuredServer secured)
         Assert.All(
             ["registered subject baker-value, version 1, with id", "configured subject baker-key: compatibility=FULL", "Delete topic"],
             line => Assert.Contains(line, audit, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task G15_A_schema_is_served_with_its_references_to_those_who_may_describe_one_of_its_subjects()
+    {
+        static SchemaDefinition Avro(string name, string type) =>
+            new(SchemaFormat.Avro, $$"""{"type":"record","name":"{{name}}","fields":[{"name":"bonus","type":"{{type}}"}]}""");
+
+        string user = await secured.UserAsync("brewer");
+        await using LogBrokerClient client = secured.Client(Credentials.Password(user, SecuredServer.Password));
+        SchemasAdmin registry = secured.Admin.Schemas;
+        await registry.RegisterAsync("hr.Amount", Avro("Amount", "int"));
+        SchemaDefinition pay = new(SchemaFormat.Avro, Avro("Pay", "Amount").Text, [new("Amount", "hr.Amount", 1)]);
+        int id = (await registry.RegisterAsync("payroll-value", pay)).Version.Id;
+        Guid guid = (await registry.GetAsync(id)).Schema.Guid;
+
+        var denial = await Assert.ThrowsAnyAsync<LogBrokerException>(() => client.Schemas.GetAsync(id));
+        Assert.Contains("Describe on the topic that the record was first written to", denial.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("payroll", denial.Message, StringComparison.Ordinal);
+        denial = await Assert.ThrowsAnyAsync<LogBrokerException>(() => client.Schemas.GetByGuidAsync(guid));
+        Assert.Equal(ErrorCode.NotAuthorized, denial.Reason);
+
+        // The node has the schema in its cache after the first read, and must not use it for the second user.
+        await using (Producer producer = client.CreateProducer())
+        {
+            await producer.ProduceAsync(user, new ProducerRecord(new byte[] { 0, 0, 0, (byte)(id >> 8), (byte)id, 42 }));
+        }
+
+        string records = $"/v1/topics/{user}/records?decode=true";
+        using HttpClient admin = secured.Http(secured.Authority.Issue("admin")), own = secured.Http(secured.Authority.Issue(user));
+        Assert.Contains("bonus", await admin.GetStringAsync(records), StringComparison.Ordinal);
+        string undecoded = await own.GetStringAsync(records);
+        Assert.Equal((false, true), (undecoded.Contains("bonus"), undecoded.Contains("no permission to Describe a subject of schema")));
+
+        await registry.RegisterAsync("brewer-value", pay);
+        await registry.DeleteAsync("brewer-value");
+        Assert.Single((await client.Schemas.GetAsync(id)).Dependencies);
     }
 
     [Fact]

@@ -155,5 +155,6 @@ public sealed class AccessTests
         Reads(rules.Aggregate(AccessRules.Empty, (all, rule) => all.With(rule, isAdded: true)), "orders");
 
     private static bool Reads(AccessRules rules, string topic) =>
-        (rules.OperationsOn("User:shop", IPAddress.Loopback, AccessResource.Topic, topic) & AccessRules.BitOf(AccessOperation.Read)) != 0;
+        (rules.OperationsOn(new("shop", []), IPAddress.Loopback, AccessResource.Topic, topic)
+            & AccessRules.BitOf(AccessOperation.Read)) != 0;
 }

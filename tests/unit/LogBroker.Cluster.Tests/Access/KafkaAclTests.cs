@@ -7,7 +7,8 @@ namespace LogBroker.Cluster.Tests;
 public sealed class KafkaAclTests
 {
     [Theory]
-    [InlineData("Group:ann", "*", 2, "orders", 3, true, false)]
+    [InlineData("Role:ann", "*", 2, "orders", 3, true, false)]
+    [InlineData("Group:*", "*", 2, "orders", 3, true, false)]
     [InlineData("User:ann", "localhost", 2, "orders", 3, true, false)]
     [InlineData("User:ann", "*", 2, "ord*", 3, true, false)]
     [InlineData("User:ann", "*", 6, "orders", 3, true, true)]
@@ -22,7 +23,8 @@ public sealed class KafkaAclTests
         var rule = new AccessRule(principal, (AccessOperation)operation, (AccessResource)resource, name) { Host = host };
         Assert.Equal((mayAllow, mayDeny), (IsAccepted(rule, true), IsAccepted(rule with { Permission = AccessPermission.Deny }, true)));
         Assert.False(IsAccepted(rule, isFromKafka: false));
-        Assert.Equal(0, AccessRules.Empty.With(rule, true).OperationsOn("User:ann", IPAddress.Loopback, AccessResource.Topic, "orders"));
+        var ann = new Principals("ann", ["ann"]);
+        Assert.Equal(0, AccessRules.Empty.With(rule, true).OperationsOn(ann, IPAddress.Loopback, AccessResource.Topic, "orders"));
     }
 
     private static bool IsAccepted(AccessRule rule, bool isFromKafka) =>
