@@ -2,13 +2,15 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using LogBroker.Client;
+using LogBroker.Kafka;
+using LogBroker.KafkaWire;
 using LogBroker.Protocol;
 using LogBroker.Rpc;
 using LogBroker.Testing;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Three nodes with TLS, and callers that reach a node which does not lead their partition.</summary>
+/// <summary>Three nodes with TLS, and callers that reach a node which is neither their leader nor the controller.</summary>
 public sealed class HttpForwardingTests : IAsyncLifetime
 {
     private const string CallerAddress = "127.0.0.2";
@@ -17,17 +19,22 @@ public sealed class HttpForwardingTests : IAsyncLifetime
     private readonly HeldPorts _ports = new(3);
     private readonly TestDirectory _directory = new();
     private readonly TestAuthority _authority = new();
+    private readonly TestProvider _provider = new();
     private readonly ServerProcess[] _nodes = new ServerProcess[3];
     private LogBrokerClient? _admin;
 
     public async ValueTask InitializeAsync()
     {
+        await _provider.StartAsync();
         string peers = string.Join(',', _ports.Numbers.Select((port, i) => $"{i + 1}@127.0.0.1:{port}"));
         await Task.WhenAll(Enumerable.Range(1, 3).Select(async id =>
         {
             string tls = _authority.Write(_directory.File($"tls-{id}"), _authority.Issue($"node-{id}", ["127.0.0.1"], id));
             _nodes[id - 1] = await ServerProcess.StartAsync(arguments:
-                ["--node-id", $"{id}", "--cluster", peers, "--tls-dir", tls, "--super-user", "admin", "--queues:partitions", "1"]);
+            [
+                "--node-id", $"{id}", "--cluster", peers, "--tls-dir", tls, "--super-user", "admin", "--queues:partitions", "1",
+                "--auth:tokenissuer", _provider.Issuer, "--auth:tokengroupsclaim", id == 3 ? "roles" : "groups",
+            ]);
         }));
         var admin = TlsOptions.FromDirectory(_authority.Write(_directory.File("admin"), _authority.Issue("admin")));
         _admin = new LogBrokerClient(new LogBrokerClientOptions { Servers = _nodes[0].GrpcAddress, Tls = admin });
@@ -37,6 +44,7 @@ public sealed class HttpForwardingTests : IAsyncLifetime
     {
         await (_admin?.DisposeAsync() ?? default);
         await Task.WhenAll(_nodes.OfType<ServerProcess>().Select(node => node.DisposeAsync().AsTask()));
+        await _provider.DisposeAsync();
         _ports.Dispose();
         _directory.Dispose();
     }
@@ -92,6 +100,44 @@ public sealed class HttpForwardingTests : IAsyncLifetime
                 () => channel.Unary(Protocol.V1.AccessMethods.WhoAmI, new()).ResponseAsync);
             Assert.Equal(ticket == "Ticket 9 00" ? StatusCode.Unavailable : StatusCode.Unauthenticated, refused.StatusCode);
         }
+    }
+
+    [HeavyFact]
+    public async Task The_groups_of_a_token_reach_the_controller_and_the_leaders_but_a_DENY_needs_the_same_claim_everywhere()
+    {
+        LogBrokerClient admin = _admin!;
+        await Wait.UntilAsync(async () => (await admin.Cluster.GetStatusAsync()).IsHealthy);
+        var rule = new AccessRule("Group:shop", AccessOperation.All, AccessResource.Topic, "shop.") { Pattern = AccessPattern.Prefixed };
+        await admin.Access.CreateRulesAsync([rule]);
+        var refusal = await Assert.ThrowsAnyAsync<LogBrokerException>(
+            () => admin.Access.CreateRulesAsync([rule with { Permission = AccessPermission.Deny }]));
+        Assert.Matches("node . has not registered", refusal.Message);
+
+        foreach ((int index, ServerProcess node) in _nodes.Index())
+        {
+            string claim = index == 2 ? "roles" : "groups";
+            string member = _provider.Token("ann", (claim, "shop"));
+            using HttpCaller http = new HttpCaller(node.HttpAddress, Tls()).With("Authorization", "Bearer " + member);
+            await Wait.UntilAsync(async () => (await http.GetAsync("topics/shop.absent/records")).Status == 404);
+
+            Assert.Equal(KafkaError.TopicAuthorizationFailed, await CreateAsync(node, _provider.Token("ann"), $"shop.{index}"));
+            Assert.Equal(KafkaError.None, await CreateAsync(node, member, $"shop.{index}"));
+            await Wait.UntilAsync(async () => (await http.GetAsync($"topics/shop.{index}/records")).Status == 200);
+            await http.WriteAsync($"shop.{index}", "a", $"?partition={index}");
+            Assert.Equal("a", (await http.GetAsync($"topics/shop.{index}/records")).Values);
+        }
+    }
+
+    private async Task<KafkaError> CreateAsync(ServerProcess node, string token, string topic)
+    {
+        await using var kafka = new KafkaConnection(await SecuredServer.ConnectAsync(node.KafkaAddress, Tls()));
+        await SecuredServer.SaslAsync(kafka, "OAUTHBEARER", $"n,,\u0001auth=Bearer {token}\u0001\u0001");
+        var request = new CreateTopicsRequest
+        {
+            Topics = [new() { Name = topic, NumPartitions = 3, ReplicationFactor = 1 }],
+            TimeoutMs = 30_000,
+        };
+        return (KafkaError)(await kafka.RequestAsync<CreateTopicsResponse>(request, 7)).Topics[0].ErrorCode;
     }
 
     private SslClientAuthenticationOptions Tls(X509Certificate2? own = null) => new()
