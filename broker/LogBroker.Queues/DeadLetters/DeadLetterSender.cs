@@ -27,6 +27,9 @@ internal sealed class DeadLetterSender(
     private bool _isBusy;
     private long _retryAtMs;
 
+    /// <summary>The id in this sender's plans. A stored one is not continued: if the state went back, its next epochs are used up.</summary>
+    private ProducerId? _producer;
+
     /// <summary>Why the last attempt failed; null after a success.</summary>
     public string? Problem { get; private set; }
 
@@ -69,16 +72,17 @@ internal sealed class DeadLetterSender(
     private DeadLetterPlan NextPlan(TopicInfo target)
     {
         DeadLetterPlan? last = State.Head.Plan;
-        if (last is not null && (last.ProducerEpoch == short.MaxValue || !new ProducerId(last.ProducerId).IsForDeadLetters))
+        if (last is null || last.ProducerId != _producer?.Value || last.ProducerEpoch == short.MaxValue)
         {
-            last = null; // its epochs are used up, or an older version chose its id
+            last = null;
+            _producer = ProducerId.ForDeadLetters(node.Calls.RandomId());
         }
 
         return new DeadLetterPlan
         {
             TopicId = QueueInfoCodec.BytesOf(target.Id),
             Partition = replica.Index % target.PartitionCount,
-            ProducerId = last?.ProducerId ?? ProducerId.ForDeadLetters(node.Calls.RandomId()).Value,
+            ProducerId = _producer!.Value.Value,
             ProducerEpoch = last is null ? 0 : last.ProducerEpoch + 1,
         };
     }
@@ -131,6 +135,13 @@ internal sealed class DeadLetterSender(
         {
             if (QueueCalls.ErrorOf(response) is { } error)
             {
+                if (error.Code == ErrorCode.ProducerFenced)
+                {
+                    // The target has a later plan, so the state went back, or this leader is deposed and cannot commit a new one.
+                    State.Head.Plan?.Offsets.Clear();
+                    _producer = null;
+                }
+
                 Fail(target.Name, error.Message);
             }
             else
