@@ -8,6 +8,7 @@ internal sealed partial class SimReplica
 {
     private readonly List<SimLogModel> _lostWithPower = [];
     private int _powerCutsAtOpen;
+    private bool _outlivedDeletion;
 
     /// <summary>The model of its log: current, or as of the end of its process.</summary>
     public SimLogModel? Log => _log;
@@ -50,8 +51,8 @@ internal sealed partial class SimReplica
 
     /// <summary>
     /// A log may be abandoned only if others lost its records, or if it cannot know what its compaction relied on: after a lost state
-    /// store, or a repair with compacted copies (R65). So may a compacted log from a stale directory, until it has its vote (C7). A replica
-    /// that keeps nothing cannot vote until readmitted.
+    /// store, or a repair with compacted copies (R65). So may a compacted log from a stale directory, or one whose deletion a crash
+    /// interrupted after its hard state, until it has its vote (C7). A replica that keeps nothing cannot vote until readmitted.
     /// </summary>
     private void OnLogAbandoned(CloseReason? reason)
     {
@@ -62,7 +63,8 @@ internal sealed partial class SimReplica
 
         bool countsForNothing = IsExempt && !Live!.Core.HasVotingRights && !partition.IsDurable;
         bool mayHaveCompactedCopies = node.WasDamaged && partition is { IsDurable: false, Compaction: not null };
-        bool mayLackTombstones = node.MayBeOldCopy && IsExempt && !Live!.Core.HasVotingRights && partition.Compaction is not null;
+        bool mayBeStale = (node.MayBeOldCopy && IsExempt) || _outlivedDeletion;
+        bool mayLackTombstones = mayBeStale && !Live!.Core.HasVotingRights && partition.Compaction is not null;
         if (!partition.MayHaveLost && !partition.HasLostInMemory && !countsForNothing && !mayHaveCompactedCopies && !mayLackTombstones)
         {
             throw new SimViolation(

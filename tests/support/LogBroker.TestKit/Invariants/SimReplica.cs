@@ -72,6 +72,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         }
 
         _isUnreadable = partition.IsDeleted || (!TryRebuild(_bounds) && !TryAdvance(before, _bounds));
+        _outlivedDeletion = _bounds.End > _bounds.LogStart && !replica.Core.HasVotingRights && (_outlivedDeletion || _seat.WasDeleted);
         RecordLoss(before);
         OnOpenedAfterDamage(replica);
         if (before is not null && !IsExempt && !partition.IsDeleted)

@@ -14,7 +14,9 @@ internal sealed class SimVoterChecks(SimNode node, SimPartition partition)
     private Guid _directory;
     private HardState _hardState;
     private bool _hasVote;
-    private bool _wasDeleted;
+
+    /// <summary>True from the replica's deletion until it is opened again.</summary>
+    public bool WasDeleted { get; private set; }
 
     /// <summary>
     /// True when the replica that was opened last is deleted, or its deletion has begun: its directory is gone, or the state store has
@@ -34,18 +36,18 @@ internal sealed class SimVoterChecks(SimNode node, SimPartition partition)
         _path = replica.Log.Directory;
         _directory = StoredIdentity()?.Directory ?? Guid.Empty;
         _hasVote = replica.Core.HasVotingRights;
-        if (_wasDeleted && _hasVote && !isExempt)
+        if (WasDeleted && _hasVote && !isExempt)
         {
             throw new SimViolation("RemadeHasNoVote", $"{partition.Name}: node {node.Id} made its deleted replica anew, with a vote");
         }
 
-        _wasDeleted = false;
+        WasDeleted = false;
     }
 
     /// <summary>The replica was deleted.</summary>
     public void Vacate()
     {
-        _wasDeleted = true;
+        WasDeleted = true;
         if (partition.Voters.MayNeed(node.Id))
         {
             throw new SimViolation(
