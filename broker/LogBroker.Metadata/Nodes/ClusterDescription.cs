@@ -24,7 +24,7 @@ public sealed record ClusterDescription(
 /// <param name="Registered">Its registration, or null if it has never registered.</param>
 /// <param name="PeerAddress">HOST:PORT of its peer API as it is dialed; "" in a single-node cluster.</param>
 /// <param name="IsReachable">True for this node, and for peers that are reachable in both directions.</param>
-/// <param name="SilentMs">Milliseconds since its last heartbeat; 0 when it is reachable, -1 if it never was.</param>
+/// <param name="SilentMs">Milliseconds since it was last reachable; 0 when it is, -1 if it never was.</param>
 /// <param name="IsDraining">True when it should not lead any partition.</param>
 public sealed record NodeDescription(
     NodeId Node, NodeRecord? Registered, string PeerAddress, bool IsReachable, long SilentMs, bool IsDraining)

@@ -183,6 +183,11 @@ internal sealed class NodeLiveness
                 echoedMs = ms;
             }
 
+            if (IsReachable(peer))
+            {
+                peer.LastReachableTick = _tick;
+            }
+
             UpdateReachable();
             bool isLedListCurrent = heartbeat.LedDigest == peer.LedDigest
                 && heartbeat.LedCount == peer.Led.Count
@@ -396,7 +401,7 @@ internal sealed class NodeLiveness
         }
     }
 
-    /// <summary>Milliseconds since a node's last heartbeat: 0 if it is reachable, -1 if it never sent one.</summary>
+    /// <summary>Milliseconds since the last heartbeat that proved both directions: 0 if a node is reachable, -1 if it never was.</summary>
     public long UnreachableMs(NodeId node)
     {
         lock (_lock)
@@ -407,7 +412,7 @@ internal sealed class NodeLiveness
                 return 0;
             }
 
-            return peer is null || peer.ReceivedTick < 0 ? -1 : Math.Max(1, (_tick - peer.ReceivedTick) * _settings.TickMs);
+            return peer?.LastReachableTick is { } last ? Math.Max(1, (_tick - last) * _settings.TickMs) : -1;
         }
     }
 
@@ -504,6 +509,9 @@ internal sealed class NodeLiveness
         public DiskGeneration Disk { get; set; }
 
         public long? ReachableSinceTick { get; set; }
+
+        /// <summary>The last heartbeat at which it was reachable. Later ones may still arrive, and echo nothing new.</summary>
+        public long? LastReachableTick { get; set; }
 
         public long ListRequestedTick { get; set; }
 
