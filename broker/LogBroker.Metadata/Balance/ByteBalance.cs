@@ -48,7 +48,9 @@ internal static class ByteBalance
         {
             // Moving a replica nearly as large as the gap would only reverse the gap, and a small size change would move it back.
             bool helps = partition.Weight * 4 <= (heavy.Weight - light.Weight) * 3 && partition.Weight < 2 * weightToMove(heavy, light);
+            bool keepsCoordinator = !partition.HasCoordinator || (partition.Nodes[0] != heavy && partition.Nodes[0].MayLead);
             hasMoved |= helps
+                && keepsCoordinator
                 && !partition.Nodes.Contains(light)
                 && partition.RackMatesOf(light, leaving: heavy) <= partition.RackMatesOf(heavy)
                 && draft.Move(partition, heavy, light);

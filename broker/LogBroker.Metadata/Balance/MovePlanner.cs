@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Metadata;
 
 /// <summary>
-/// Plans reassignments (docs/operations/balance.md), balancing racks first, then bytes, then leaders. Pure and deterministic; planning
-/// again on the resulting layout yields no moves.
+/// Plans reassignments (docs/operations/balance.md), balancing racks first, then coordinators, bytes and leaders. Pure and
+/// deterministic; planning again on the resulting layout yields no moves.
 /// </summary>
 internal static class MovePlanner
 {
@@ -75,8 +75,9 @@ internal static class MovePlanner
             SpreadOverRacks(draft, partition);
         }
 
+        CoordinatorBalance.Balance(draft);
         ByteBalance.Balance(draft);
-        BalanceLeaders(draft, draft.Movable);
+        BalanceLeaders(draft, draft.Movable.Where(p => !p.HasCoordinator));
         return draft.Targets;
     }
 

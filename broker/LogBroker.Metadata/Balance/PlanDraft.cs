@@ -119,6 +119,9 @@ internal sealed class DraftPartition(LayoutPartition original, long weight, int 
 
     public long Weight => weight;
 
+    /// <summary>True if its leader coordinates groups, transactions or queues.</summary>
+    public bool HasCoordinator { get; } = TopicName.IsInternal(original.Name.Topic) && original.Name.Topic != MetadataPartition.TopicName;
+
     public bool MayMove => rank >= 0;
 
     /// <summary>Its nodes, the preferred leader first.</summary>

@@ -3,7 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Metadata;
 
 /// <summary>
-/// Assigns replicas to new partitions: spreads leaders and replicas evenly over nodes, and replicas over racks if configured.
+/// Assigns replicas to new partitions: spreads a topic's leaders and replicas evenly over nodes, and replicas over racks if configured.
+/// The cluster's totals only break ties, or a new node would get all of the next topic.
 /// A partition that is being reassigned counts on its target nodes. Pure and deterministic.
 /// </summary>
 internal static class Placement
@@ -14,32 +15,22 @@ internal static class Placement
     /// </summary>
     /// <param name="state">Nodes and topics as committed.</param>
     /// <param name="presenceOf">What is known of a node now.</param>
+    /// <param name="topic">The topic, which may have partitions already.</param>
     /// <param name="count">New partitions.</param>
     /// <param name="replicas">Replicas of each; at most <see cref="MetadataState.EligibleNodes"/>.</param>
     public static IReadOnlyList<PartitionPlacement> Choose(
-        MetadataState state, Func<NodeId, NodePresence> presenceOf, int count, int replicas)
+        MetadataState state, Func<NodeId, NodePresence> presenceOf, TopicId topic, int count, int replicas)
     {
         NodeCandidate[] candidates =
             [.. state.EligibleNodes.Select(n => new NodeCandidate(n, presenceOf(n.Node), state.Draining.Contains(n.Node)))];
         Invariant.Require(replicas > 0 && replicas <= candidates.Length);
         Dictionary<NodeId, NodeCandidate> candidateOf = candidates.ToDictionary(s => s.Node.Node);
-        foreach (IReadOnlyList<NodeId> nodes in state.Catalog.Topics.SelectMany(PartitionInfo.AllOf).Select(p => p.FinalNodes))
+        foreach (PartitionInfo partition in state.Catalog.Topics.SelectMany(PartitionInfo.AllOf))
         {
+            IReadOnlyList<NodeId> nodes = partition.FinalNodes;
             for (int i = 0; i < nodes.Count; i++)
             {
-                if (candidateOf.TryGetValue(nodes[i], out NodeCandidate? candidate))
-                {
-                    candidate.Replicas++;
-                    if (i == 0)
-                    {
-                        candidate.Leaders++;
-                    }
-
-                    if (i == 1)
-                    {
-                        candidate.SecondReplicas++;
-                    }
-                }
+                candidateOf.GetValueOrDefault(nodes[i])?.AddReplica(i, isOfTopic: partition.Topic.Id == topic);
             }
         }
 
@@ -59,11 +50,10 @@ internal static class Placement
 
     private static PartitionPlacement ChooseOne(NodeCandidate[] candidates, int replicas)
     {
-        var chosen = new List<NodeCandidate>(replicas);
         NodeCandidate leader = candidates.OrderBy(s => s.Presence.IsAvailable ? 0 : 1).ThenBy(s => s.IsDraining ? 1 : 0)
-            .ThenBy(s => s.Leaders).ThenBy(s => s.Replicas).ThenBy(s => s.Node.Node.Value).First();
-        leader.Leaders++;
-        chosen.Add(leader);
+            .ThenBy(s => s.OfTopic.Leaders).ThenBy(s => s.OfTopic.Replicas)
+            .ThenBy(s => s.Total.Leaders).ThenBy(s => s.Total.Replicas).ThenBy(s => s.Node.Node.Value).First();
+        List<NodeCandidate> chosen = [leader];
         while (chosen.Count < replicas)
         {
             // The second replica takes over when the leader fails, so spread those too.
@@ -71,18 +61,14 @@ internal static class Placement
             chosen.Add(candidates.Except(chosen)
                 .OrderBy(s => s.Presence.IsAvailable ? 0 : 1)
                 .ThenBy(s => chosen.Count(c => c.Node.Rack == s.Node.Rack && s.Node.Rack.Length > 0))
-                .ThenBy(s => isSecond ? s.SecondReplicas : 0)
-                .ThenBy(s => s.Replicas).ThenBy(s => s.Leaders).ThenBy(s => s.Node.Node.Value).First());
+                .ThenBy(s => isSecond ? s.OfTopic.SecondReplicas : 0).ThenBy(s => s.OfTopic.Replicas)
+                .ThenBy(s => isSecond ? s.Total.SecondReplicas : 0).ThenBy(s => s.Total.Replicas)
+                .ThenBy(s => s.Total.Leaders).ThenBy(s => s.Node.Node.Value).First());
         }
 
-        if (chosen.Count > 1)
+        for (int i = 0; i < chosen.Count; i++)
         {
-            chosen[1].SecondReplicas++;
-        }
-
-        foreach (NodeCandidate candidate in chosen)
-        {
-            candidate.Replicas++;
+            chosen[i].AddReplica(i, isOfTopic: true);
         }
 
         return new PartitionPlacement([.. chosen.Select(c => c.Presence.AsVoter(c.Node))]);
@@ -96,10 +82,23 @@ internal static class Placement
 
         public bool IsDraining => isDraining;
 
-        public int Leaders { get; set; }
+        public Counts OfTopic { get; private set; }
 
-        public int SecondReplicas { get; set; }
+        public Counts Total { get; private set; }
 
-        public int Replicas { get; set; }
+        /// <summary>Counts a replica by its place in its partition's order.</summary>
+        public void AddReplica(int place, bool isOfTopic)
+        {
+            Total = Total.With(place);
+            if (isOfTopic)
+            {
+                OfTopic = OfTopic.With(place);
+            }
+        }
+    }
+
+    private readonly record struct Counts(int Leaders, int SecondReplicas, int Replicas)
+    {
+        public Counts With(int place) => new(Leaders + (place == 0 ? 1 : 0), SecondReplicas + (place == 1 ? 1 : 0), Replicas + 1);
     }
 }

@@ -199,7 +199,7 @@ internal sealed class TopicCommands(
     private IReadOnlyList<PartitionPlacement> Place(
         TopicInfo topic, int count, IReadOnlyList<IReadOnlyList<NodeId>>? replicas, Dictionary<NodeId, NodePresence> presences) =>
         replicas is null
-            ? Placement.Choose(cluster.Metadata.State, node => presences[node], count, topic.ReplicationFactor)
+            ? Placement.Choose(cluster.Metadata.State, node => presences[node], topic.Id, count, topic.ReplicationFactor)
             : Placement.Given(cluster.Metadata.State, node => presences[node], replicas);
 
     /// <summary>Implements <c>IBroker.AlterTopic</c>.</summary>

@@ -20,6 +20,31 @@ public sealed class MovePlannerTests
     }
 
     [Fact]
+    public void A_new_node_gets_its_share_of_the_coordinators_although_they_are_small()
+    {
+        LayoutPartition[] offsets = [.. OnFirstThree(48, 0).Select(AsCoordinator)];
+
+        MovePlan plan = Even(new(Nodes("", "", "", ""), [.. OnFirstThree(12, Gigabyte), .. offsets]));
+
+        Assert.Equal(12, plan.Moves.Count(m => m.Partition.Topic == offsets[0].Name.Topic && m.To[0].Value == 4));
+    }
+
+    [Fact]
+    public void A_plan_with_coordinators_and_drained_nodes_leaves_nothing_for_the_next()
+    {
+        for (int seed = 0; seed < 300; seed++)
+        {
+            var random = new Random(seed);
+            ClusterLayout drawn = RandomLayout(random, random.Next(3, 8), 40);
+            ClusterLayout layout = new(
+                [.. drawn.Nodes.Select(n => n with { MayLead = random.Next(5) > 0 })],
+                [.. drawn.Partitions.Select(p => random.Next(2) == 0 ? AsCoordinator(p) : p)]);
+
+            Assert.Empty(Even(Apply(layout, MovePlanner.Balance(layout, _ => true, 0))).Moves);
+        }
+    }
+
+    [Fact]
     public void An_even_cluster_has_no_plan() => Assert.Empty(Even(new(Nodes("", "", ""), OnFirstThree(12, Gigabyte))).Moves);
 
     [Fact]
@@ -129,6 +154,9 @@ public sealed class MovePlannerTests
     }
 
     private static MovePlan Even(ClusterLayout layout) => MovePlanner.Describe(layout, MovePlanner.Balance(layout, _ => true, 0));
+
+    private static LayoutPartition AsCoordinator(LayoutPartition partition) =>
+        partition with { Name = new TopicPartition(OffsetsTopic.Name, partition.Name.Partition) };
 
     private static int Copies(MovePlan plan) => plan.Moves.Sum(m => m.To.Except(m.From).Count());
 

@@ -6,6 +6,20 @@ namespace LogBroker.Cluster.Tests;
 /// <summary>Pins the format of the membership records, and checks the state that they build.</summary>
 public sealed class MoveRecordTests
 {
+    [Fact]
+    public void A_new_topic_is_spread_over_a_grown_cluster()
+    {
+        var script = new MetadataScript(3);
+        script.Create("old", [.. Enumerable.Range(0, 51).Select(i => (int[])[1 + (i % 3), 1 + ((i + 1) % 3), 1 + ((i + 2) % 3)])]);
+        script.Join(4);
+
+        IReadOnlyList<PartitionPlacement> placed = Placement.Choose(script.State, _ => new(IsAvailable: true), default, 12, 3);
+
+        Assert.Equal(4, placed[0].Nodes[0].Value);
+        Assert.Equal([3, 3, 3, 3], placed.CountBy(p => p.Nodes[0]).Select(node => node.Value));
+        Assert.All(placed.SelectMany(p => p.Nodes).CountBy(node => node), node => Assert.InRange(node.Value, 8, 10));
+    }
+
     private const string IdHex = "00112233445566778899AABBCCDDEEFF";
 
     [Fact]
@@ -116,7 +130,7 @@ public sealed class MoveRecordTests
         var script = new MetadataScript(3);
         script.Create("t", [3], [1]);
         script.Commit(script.Replace(3, 2));
-        IReadOnlyList<PartitionPlacement> placed = Placement.Choose(script.State, _ => new(IsAvailable: true), 4, 1);
+        IReadOnlyList<PartitionPlacement> placed = Placement.Choose(script.State, _ => new(IsAvailable: true), default, 4, 1);
         Assert.Equal("1,2,1,2", Text(placed.Select(p => p.Nodes[0])));
     }
 }
