@@ -2,7 +2,6 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Server.Security;
-using Microsoft.Extensions.Logging;
 using static LogBroker.Kafka.AlterPartitionReassignmentsResponse;
 
 namespace LogBroker.Server.Kafka;
@@ -11,20 +10,10 @@ namespace LogBroker.Server.Kafka;
 /// Starts and cancels reassignments. Kafka clients expect a result per partition, but the controller accepts all or none. So each partition
 /// is validated here, and only the valid ones go to the controller.
 /// </summary>
-internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster, ILogger log)
+internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
     : ControllerHandler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(
         KafkaApi.AlterPartitionReassignments, 0, 1, cluster.Broker)
 {
-    /// <summary>Only the client's own node knows its id, so the warning comes from there.</summary>
-    protected override async ValueTask<AlterPartitionReassignmentsResponse?> RespondAsync(
-        AlterPartitionReassignmentsRequest request, KafkaCall call)
-    {
-        var warning = new EvenReplicasWarning(cluster, request);
-        AlterPartitionReassignmentsResponse response = await RunAsync(request, call.Caller, call.Version, call.Aborted);
-        warning.LogAccepted(response, call, log);
-        return response;
-    }
-
     protected override async ValueTask<AlterPartitionReassignmentsResponse> ExecuteAsync(
         AlterPartitionReassignmentsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {
@@ -164,13 +153,24 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster, I
                 return Invalid("a node is in the list of replicas twice");
             }
 
-            if (canChangeFactor || replicas.Length == factor)
+            if (replicas.Length == factor)
             {
                 return AdminError.None;
             }
 
-            return AdminErrors.Create(
-                KafkaError.InvalidReplicationFactor, $"the request forbids a change from {factor} to {replicas.Length} replicas");
+            if (!canChangeFactor)
+            {
+                return AdminErrors.Create(
+                    KafkaError.InvalidReplicationFactor, $"the request forbids a change from {factor} to {replicas.Length} replicas");
+            }
+
+            // A topic that is created with two replicas gets three, and tools such as Terraform's provider then reassign it to two.
+            return replicas.Length == 2 && members.Count > 2
+                ? AdminErrors.Create(
+                    KafkaError.InvalidReplicationFactor,
+                    $"a change from {factor} to 2 replicas is refused: writes need a majority, so they would stop with either node down. "
+                        + "Ask for 3 replicas, which survive one failure as 2 do on Kafka")
+                : AdminError.None;
         }
     }
 }

@@ -30,7 +30,7 @@ internal static class KafkaAdminHandlers
             new AlterReplicaLogDirsHandler(cluster, directory),
             new DescribeQuorumHandler(cluster, settings.Time),
             new ElectLeadersHandler(cluster),
-            new AlterPartitionReassignmentsHandler(cluster, settings.Log),
+            new AlterPartitionReassignmentsHandler(cluster),
             new ListPartitionReassignmentsHandler(cluster),
             new DescribeAclsHandler(settings.Broker),
             new CreateAclsHandler(settings.Broker),

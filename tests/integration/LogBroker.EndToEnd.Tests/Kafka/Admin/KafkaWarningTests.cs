@@ -10,7 +10,7 @@ public sealed class KafkaWarningTests
 
     /// <summary>Terraform's provider creates a topic with two replicas, finds three, and reassigns it.</summary>
     [Fact]
-    public async Task A_reassignment_to_two_replicas_is_executed_and_logged_by_the_node_of_its_client()
+    public async Task A_reassignment_to_two_replicas_is_refused()
     {
         await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync();
         var creation = new CreateTopicsRequest { Topics = [new() { Name = "orders", NumPartitions = 3, ReplicationFactor = 2 }] };
@@ -18,16 +18,19 @@ public sealed class KafkaWarningTests
         int at = (await cluster.MetadataAsync(0)).ControllerId % 3;
         await cluster.UntilAsync(at, metadata => metadata.Topics[0].Partitions is [{ ReplicaNodes.Length: 3 }, _, _], "orders");
 
-        int[][] replicas = [[1, 2], [2, 3], [1, 9]];
+        int[][] replicas = [[1, 2], [2, 3], [1]];
         var reassignment = new AlterPartitionReassignmentsRequest
         {
             Topics = [new() { Name = "orders", Partitions = [.. replicas.Select(PartitionOf)] }],
         };
         await using KafkaConnection client = await KafkaConnection.OpenAsync(cluster.Nodes[at]!.KafkaAddress);
-        await client.SendBytesAsync(KafkaConnection.FrameOf(new((short)KafkaApi.AlterPartitionReassignments, 0, 1, "tf"), reassignment));
-        string line = await cluster.Nodes[at]!.WaitForErrorAsync(line => line.Contains("reassigns", StringComparison.Ordinal), Deadline);
-        Assert.Matches("client \"tf\" .* 2 partitions of topic orders to 2 replicas.* stop with 1 of those nodes down. Ask for 3", line);
-        await cluster.UntilAsync(at, metadata => metadata.Topics[0].Partitions[0].ReplicaNodes.Length == 2, "orders");
+        var results = (await client.RequestAsync<AlterPartitionReassignmentsResponse>(reassignment, 0)).Responses[0].Partitions;
+        Assert.Equal([38, 38, 0], results.Select(result => (int)result.ErrorCode));
+        Assert.Matches("from 3 to 2 replicas is refused.* Ask for 3", results[0].ErrorMessage);
+        await cluster.UntilAsync(
+            at,
+            metadata => metadata.Topics[0].Partitions.Select(p => p.ReplicaNodes.Length).SequenceEqual([3, 3, 1]),
+            "orders");
     }
 
     /// <summary>Produce 2 lacks a field of later versions, so it must be refused before it is parsed.</summary>
