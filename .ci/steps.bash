@@ -60,6 +60,7 @@ add slow-analyzers full "the trim analyzers on the projects with generated code"
 add aspire full "an Aspire AppHost"
 add chaos full "chaos runs: random faults, a mixed group, a sick node, queue workers, the archive in MinIO"
 add last-copy full "two of three disks are lost, and the last copy is served"
+add healing full "two of five nodes are destroyed under Kafka's verifiable clients, and no operator acts"
 add repairs full "restores, repairs and recoveries of a cluster with every kind of data"
 add mirror full "a Kafka is moved through kill -9"
 add registry full "schema registry clients and enforced schemas through kill -9"
@@ -214,6 +215,8 @@ run_chaos() {
 }
 
 step_last_copy() { run_script tests/integration/operations/last-copy.sh; }
+
+step_healing() { run_script tests/integration/healing/run.sh; }
 
 step_repairs() { run_script tests/integration/operations/run.sh repairs; }
 

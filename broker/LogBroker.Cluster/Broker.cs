@@ -22,6 +22,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     private readonly MetadataFollower _metadata;
     private readonly TopicCommands _topics;
     private readonly Leaderships _leaderships;
+    private readonly Healer _healer;
     private readonly PartitionRecoveries _recoveries;
     private readonly CopyClient _copies;
     private readonly Scrubber _scrubber;
@@ -82,7 +83,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         Defaults = defaults;
         var membership = new Membership(
             self, logs, peers, threads, directory, _changes, cluster, controller, () => _metadata.Start(null, default), defaults);
-        var loads = new LeaderLoads(self, peers, cluster, watches);
+        var loads = new LeaderLoads(self, logs.Space, peers, cluster, watches);
         _topics = new TopicCommands(self, peers, threads, directory, _changes, cluster, controller, watches, loads.HasRecords);
         Access = new AccessCommands(cluster, controller, Features);
         _leaderships = new Leaderships(self, peers, cluster, controller, watches);
@@ -92,9 +93,13 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _messages.On<FeatureRequest>((_, request) => threads.Start(() => Features.Commit(request.Feature, CancellationToken.None)));
         _messages.On<CompactionMessage>((from, m) => CompactionWatermark.Receive(cluster.Hosted.Find(m.Partition)?.Replica, from, m));
 
-        // Moves.
+        // Moves, and healing.
         var completed = new MoveCompletions(self, peers, threads, cluster, controller);
-        Moves = new BrokerMoves(self, peers, cluster, controller, Features, loads, new MoveReports(self, peers, cluster, loads, watches));
+        var outages = new NodeOutages(self, peers, cluster);
+        var moveReports = new MoveReports(self, peers, cluster, loads, watches);
+        var brokerMoves = new BrokerMoves(self, peers, cluster, controller, Features, loads, moveReports, outages);
+        Moves = brokerMoves;
+        _healer = new Healer(self, peers, threads, cluster, outages, loads, brokerMoves);
         var moves = new MoveCompletionReporter(self, peers, threads, _changes, cluster, hosting, completed);
         var balance = new AutoBalance(self, threads, cluster, new ClusterSurvey(self, peers, cluster, loads), Moves);
         _messages.On<LoadsQuery>(loads.Respond);
@@ -207,6 +212,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         {
             _ticks.Add(membership.Tick, recovery.Tick, Features.Tick, renewal.Tick, () => peers.Tick(self.MonotonicMs));
             _ticks.Add(watches.Tick, _registry.Tick, _calls.Tick, _leaderships.Tick, moves.Tick, balance.Tick, _copies.Tick, repairs.Tick);
+            _ticks.Add(_healer.Tick);
         }
 
         _ticks.Add(replicas.Tick, TickPlugins, replicas.Maintain, scrubs.Tick, defaults.Tick, () => clockFile.Tick(self, threads));
@@ -277,6 +283,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public TopicCatalog Topics => Cluster.Hosted.Catalog;
 
     public BrokerStatus Status => _describer.Status;
+
+    public IReadOnlyList<HealingStatus> DescribeHealing(Func<string, bool> mayName) => _healer.Describe(mayName);
 
     /// <summary>Opens a broker on the operating system's disk, with the state store in the data directory; it owns both.</summary>
     /// <returns>The running broker, or the error that prevents its start, with nothing left half-created.</returns>

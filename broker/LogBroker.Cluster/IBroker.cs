@@ -109,6 +109,10 @@ public interface IBroker
     /// <summary>Where retention waits for queues, in the partitions that this node leads. At most a second old.</summary>
     IEnumerable<RetentionWait> RetentionWaits { get; }
 
+    /// <summary>What the controller does about each unreachable node; empty on other nodes.</summary>
+    /// <param name="mayName">True for a topic that the caller may see.</param>
+    IReadOnlyList<HealingStatus> DescribeHealing(Func<string, bool> mayName);
+
     /// <summary>The search for damage in this node's segments.</summary>
     IScrubber Scrubber { get; }
 

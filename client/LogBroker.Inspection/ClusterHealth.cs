@@ -55,7 +55,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         [
             .. ForeignNodes(view).Concat(OfflinePartitions.Findings(view)).Concat(view.IsFormed ? FormedFindings(view) : NotFormed(view))
                 .Concat(Disks(view)).Concat(Drains(view)).Concat(Removals(view)).Concat(EvenReplicas(view)).Concat(DifferingSettings(view))
-                .Concat(RetentionWaits(view)).Concat(FullPrefixes(view)).OrderByDescending(f => f.Severity),
+                .Concat(RetentionWaits(view)).Concat(FullPrefixes(view)).Concat(SharedRacks(view)).OrderByDescending(f => f.Severity),
         ];
         return new ClusterHealth(findings, SummaryOf(view, findings));
     }
@@ -144,6 +144,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
 
     private static IEnumerable<ClusterFinding> NodeProblems(SurveyView view)
     {
+        IReadOnlyDictionary<int, string>? healing = view.Nodes.FirstOrDefault(n => n.IsController)?.Status?.Healing;
         foreach (NodeView node in view.Nodes)
         {
             string why = node.Failure is null ? "" : $" ({node.Description.Address}: {node.Failure})";
@@ -165,7 +166,9 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
             };
             if (sentence is not null)
             {
-                yield return new ClusterFinding(Severity.Warning, sentence, NodesCommand);
+                // The sentence about a node that never started already says what to do.
+                string? next = node.Presence == NodeContact.Admitted ? null : healing?.GetValueOrDefault(node.NodeId);
+                yield return new ClusterFinding(Severity.Warning, next is null ? sentence : $"{sentence}; {next}", NodesCommand);
             }
         }
     }
@@ -279,6 +282,29 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
     internal static string DescribeFaultTolerance(int replicas) => replicas == 2
         ? "a partition with 2 replicas is unavailable when either node fails"
         : $"a partition with {replicas} replicas survives the failure of only {HumanSize.Counted((replicas - 1) / 2, "node")}";
+
+    /// <summary>The partitions that have several replicas in one rack, although a member's rack has none of them.</summary>
+    private static IEnumerable<ClusterFinding> SharedRacks(SurveyView view)
+    {
+        Dictionary<int, string> rackOf =
+            view.Nodes.Where(n => n.Description.Rack.Length > 0).ToDictionary(n => n.NodeId, n => n.Description.Rack);
+        int racks = rackOf.Values.Distinct().Count();
+        bool SharesRack(PartitionView partition)
+        {
+            string[] used = [.. partition.ReplicaNodeIds.Select(id => rackOf.GetValueOrDefault(id)).OfType<string>()];
+            return used.Distinct().Count() < Math.Min(used.Length, racks);
+        }
+
+        IEnumerable<PartitionView> sharing = view.Partitions.Where(p => p.Topic != SurveyView.MetadataTopic && SharesRack(p));
+        string[] names = [.. sharing.OrderBy(p => p.IsInternal).Select(p => p.Name)];
+        if (names.Length > 0)
+        {
+            yield return new ClusterFinding(
+                Severity.Note,
+                $"{Counted(names.Length, "has", "have")} several replicas in one rack, and none in another: {Names(names)}",
+                "logbroker cluster reassign");
+        }
+    }
 
     private static IEnumerable<ClusterFinding> Removals(SurveyView view) => view.Nodes
         .Where(n => n.Description.IsBeingRemoved)

@@ -28,8 +28,8 @@ public sealed record ClusterDefaults(
         NoValues, NoValues, DefaultKeys.All.Select(key => key.Name).ToImmutableSortedSet(StringComparer.Ordinal),
         ImmutableSortedDictionary<int, Values>.Empty);
 
-    /// <summary>True if a node of 0.6.0 with the same configuration as some member would use another value.</summary>
-    public bool NeedsFeature => !Set.IsEmpty || Configured.Any(stored =>
+    /// <summary>True if a node of 0.6.0 with the same configuration as some member would use another value. It never heals.</summary>
+    public bool NeedsFeature => !Set.IsEmpty || Configured.Remove(DefaultKeys.ReplaceAfter).Any(stored =>
         stored.Value != DefaultKeys.Find(stored.Key)?.BuiltIn && Members.Values.Any(given => !given.ContainsKey(stored.Key)));
 
     /// <summary>Reads the form that <see cref="ToEntries"/> writes.</summary>

@@ -39,6 +39,12 @@ public static class DefaultKeys
     /// <summary>The key of <see cref="DefaultValues.ArchivesNewTopics"/>.</summary>
     public const string ArchivesNewTopics = ArchiveTopicKeys.Enable;
 
+    /// <summary>The key of <see cref="DefaultValues.ReplaceAfterMs"/>.</summary>
+    public const string ReplaceAfter = "node.replace.after.ms";
+
+    /// <summary>The least value of <see cref="ReplaceAfter"/>, apart from -1.</summary>
+    public const long ReplaceAfterMsMin = 1_000;
+
     private const long ExpiryMsMin = 60_000;
     private const long ExpiryMsMax = long.MaxValue / 2;
 
@@ -110,19 +116,21 @@ public static class DefaultKeys
             values => values.OffsetsRetentionMs, (values, ms) => values with { OffsetsRetentionMs = ms }, allowsUnbounded: true),
         Expiry(TransactionalIdExpiry, "How long a transactional id without transactions is kept.",
             values => values.TransactionalIdExpiryMs, (values, ms) => values with { TransactionalIdExpiryMs = ms }),
+        Expiry(ReplaceAfter, "How long a node may be unreachable before its replicas are moved to other nodes; -1 never moves them.",
+            values => values.ReplaceAfterMs, (values, ms) => values with { ReplaceAfterMs = ms }, allowsUnbounded: true, ReplaceAfterMsMin),
     ];
 
     private static DefaultKey Expiry(
         string name, string documentation, Func<DefaultValues, long> get, Func<DefaultValues, long, DefaultValues> set,
-        bool allowsUnbounded = false) => new(
+        bool allowsUnbounded = false, long msMin = ExpiryMsMin) => new(
         name,
         TopicConfigType.Int64,
         documentation,
         (values, text) => text.Trim() switch
         {
             "-1" when allowsUnbounded => set(values, -1),
-            _ when HumanUnits.TryParseMilliseconds(text, out long ms) && ms is >= ExpiryMsMin and <= ExpiryMsMax => set(values, ms),
-            _ => Invalid(name, text, $"a time from {ExpiryMsMin} to {ExpiryMsMax} ms, such as 30d{(allowsUnbounded ? ", or -1" : "")}"),
+            _ when HumanUnits.TryParseMilliseconds(text, out long ms) && ms >= msMin && ms <= ExpiryMsMax => set(values, ms),
+            _ => Invalid(name, text, $"a time from {msMin} to {ExpiryMsMax} ms, such as 30d{(allowsUnbounded ? ", or -1" : "")}"),
         },
         values => get(values).ToString(CultureInfo.InvariantCulture));
 

@@ -5,11 +5,11 @@ namespace LogBroker.Metadata;
 /// <summary>Chooses between the values of a default while the nodes' configurations differ. Pure.</summary>
 internal static class SafestDefault
 {
-    /// <summary>True for a key whose value can cost records, offsets or transactional ids.</summary>
+    /// <summary>True for a key whose value can cost records, offsets, transactional ids or replicas.</summary>
     public static bool CanLoseData(DefaultKey key) => key.Name
         is "retention.ms" or "retention.bytes" or "cleanup.policy" or "delete.retention.ms" or "min.cleanable.dirty.ratio"
         or "min.compaction.lag.ms" or "max.compaction.lag.ms" or "table.ttl.ms" or "durability"
-        or DefaultKeys.OffsetsRetention or DefaultKeys.TransactionalIdExpiry;
+        or DefaultKeys.OffsetsRetention or DefaultKeys.TransactionalIdExpiry or DefaultKeys.ReplaceAfter;
 
     /// <summary>Combines two values of a key, so that both are honoured.</summary>
     /// <param name="key">The key.</param>
@@ -44,6 +44,7 @@ internal static class SafestDefault
             "segment.bytes" => topic.SegmentBytesMax,
             DefaultKeys.OffsetsRetention => Limit(values.OffsetsRetentionMs),
             DefaultKeys.TransactionalIdExpiry => values.TransactionalIdExpiryMs,
+            DefaultKeys.ReplaceAfter => Limit(values.ReplaceAfterMs),
             _ => text == key.BuiltIn ? 1 : 0,
         };
         return (safety, text);

@@ -10,7 +10,7 @@ namespace LogBroker.Metadata;
 /// </summary>
 internal sealed class BrokerMoves(
     LocalNode self, PeerRouter peers, ClusterView cluster, Controller controller, ClusterFeatures features, LeaderLoads loads,
-    MoveReports reports)
+    MoveReports reports, NodeOutages outages)
     : IMoves
 {
     public long BytesPerSecond => cluster.MoveBytesPerSecond;
@@ -28,7 +28,7 @@ internal sealed class BrokerMoves(
         Move((map, _) => PartitionChanges.Reassign(map, wanted), validateOnly, cancellation);
 
     public Task<Result<MovePlan>> Cancel(IReadOnlyList<TopicPartition>? partitions, CancellationToken cancellation) =>
-        Move((map, _) => PartitionChanges.Cancel(map, partitions), validateOnly: false, cancellation);
+        Move((map, _) => Cancelled(map, partitions), validateOnly: false, cancellation);
 
     public Task<BrokerError?> Throttle(long bytesPerSecond, CancellationToken cancellation) =>
         Change(_ => Throttled(bytesPerSecond), cancellation);
@@ -57,12 +57,24 @@ internal sealed class BrokerMoves(
         return violation ?? decided;
     }
 
+    /// <summary>Healing must not start again at once what an operator has cancelled (R72).</summary>
+    private Result<MoveDecision> Cancelled(ClusterMap map, IReadOnlyList<TopicPartition>? partitions)
+    {
+        Result<MoveDecision> decided = PartitionChanges.Cancel(map, partitions);
+        if (decided.IsOk)
+        {
+            outages.Restart();
+        }
+
+        return decided;
+    }
+
     private Result<MoveDecision> Throttled(long bytesPerSecond) => bytesPerSecond < 0
         ? MoveErrors.Invalid($"the throttle of {bytesPerSecond} bytes a second is below 0; use 0 for no limit")
         : new MoveDecision(bytesPerSecond == cluster.MoveBytesPerSecond ? [] : [new MetadataRecord.MovesThrottled(bytesPerSecond)], []);
 
-    /// <summary>Runs a change that reassigns nothing.</summary>
-    private async Task<BrokerError?> Change(Func<ClusterMap, Result<MoveDecision>> decide, CancellationToken cancellation)
+    /// <summary>Decides a change under the controller's lock and commits it, for a caller that needs no plan.</summary>
+    public async Task<BrokerError?> Change(Func<ClusterMap, Result<MoveDecision>> decide, CancellationToken cancellation)
     {
         Result<bool> changed = await controller.RunReconciled<bool>(cancellation, async () =>
         {

@@ -32,7 +32,7 @@ public interface IMoves
 
     /// <summary>
     /// Cancels the reassignments of these partitions (null for all) by making the current assignment the target. If a node that is being
-    /// removed gets a replica back, its removal is cancelled.
+    /// removed gets a replica back, its removal is cancelled. Healing waits its full time again.
     /// </summary>
     Task<Result<MovePlan>> Cancel(IReadOnlyList<TopicPartition>? partitions, CancellationToken cancellation);
 

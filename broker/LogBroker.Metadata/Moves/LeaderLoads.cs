@@ -1,17 +1,22 @@
 using LogBroker.Protocol;
+using LogBroker.Storage;
 
 namespace LogBroker.Metadata;
 
 /// <summary>The reports of the partition leaders for one request. Immutable once returned.</summary>
 /// <param name="Partitions">The report for each partition.</param>
 /// <param name="Responded">The nodes that responded, including this one.</param>
-internal sealed record LoadResponses(Dictionary<PartitionId, PartitionLoad> Partitions, HashSet<NodeId> Responded);
+internal sealed record LoadResponses(Dictionary<PartitionId, PartitionLoad> Partitions, HashSet<NodeId> Responded)
+{
+    /// <summary>See <see cref="LoadsReport.SpareBytes"/>.</summary>
+    public Dictionary<NodeId, long> SpareBytes { get; } = [];
+}
 
 /// <summary>
 /// Requests the sizes and reassignment progress of the partitions that other nodes lead, and responds to such requests. Messages may be
 /// lost, so the requester waits up to a timeout and uses what has arrived. Thread-safe.
 /// </summary>
-internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView cluster, TickWatches watches)
+internal sealed class LeaderLoads(LocalNode self, DiskSpaceGuard disk, PeerRouter peers, ClusterView cluster, TickWatches watches)
 {
     private const int WaitMsMax = 1_500;
 
@@ -24,6 +29,7 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
     {
         NodeId[] requested = [.. cluster.Nodes.Where(ShouldQuery).Select(n => n.Node)];
         var responses = new LoadResponses(LocalLoads(onlyMoving).ToDictionary(l => l.Partition), [self.Id]);
+        responses.SpareBytes[self.Id] = SpareBytes();
         long number;
         lock (_lock)
         {
@@ -80,9 +86,10 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
     public void Respond(NodeId to, LoadsQuery requested)
     {
         PartitionLoad[][] parts = [.. LocalLoads(requested.OnlyMoving).Chunk(LoadsReport.LoadsMax).DefaultIfEmpty([])];
+        long spareBytes = SpareBytes();
         for (int i = 0; i < parts.Length; i++)
         {
-            peers.Send(to, new LoadsReport(requested.Round, parts[i], IsLast: i == parts.Length - 1));
+            peers.Send(to, new LoadsReport(requested.Round, parts[i], IsLast: i == parts.Length - 1) { SpareBytes = spareBytes });
         }
     }
 
@@ -101,11 +108,22 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
                 responses.Partitions[load.Partition] = load;
             }
 
+            if (report.SpareBytes is { } spareBytes)
+            {
+                responses.SpareBytes[from] = spareBytes;
+            }
+
             if (report.IsLast)
             {
                 responses.Responded.Add(from);
             }
         }
+    }
+
+    private long SpareBytes()
+    {
+        DiskSpace space = disk.Space;
+        return space.FreeBytes - Math.Max(space.TotalBytes / 100 * self.Settings.DiskLowPercent, disk.HeadroomBytes(space.TotalBytes));
     }
 
     private bool ShouldQuery(NodeRecord node) => node.Node != self.Id && peers.IsReachable(node.Node);

@@ -29,6 +29,9 @@ public sealed record LoadsReport(long Round, IReadOnlyList<PartitionLoad> Loads,
 {
     /// <summary>The maximum number of partitions per message.</summary>
     public const int LoadsMax = 1_000;
+
+    /// <summary>The sender's free disk space above its low watermark, or a negative number. Version 0.6.0 never reports that.</summary>
+    public long? SpareBytes { get; init; }
 }
 
 /// <summary>A partition as its leader sees it.</summary>

@@ -21,4 +21,7 @@ public sealed record DefaultValues
 
     /// <summary>How long a transactional id without transactions is kept.</summary>
     public long TransactionalIdExpiryMs { get; init; } = WeekMs;
+
+    /// <summary>How long a node may be unreachable before the controller replaces its replicas; -1 for ever.</summary>
+    public long ReplaceAfterMs { get; init; } = 30 * TimeSpan.MillisecondsPerMinute;
 }

@@ -17,6 +17,9 @@ public abstract record NodeSettings
     /// <summary>The configured keys of <see cref="Defaults"/>. Only those with their built-in value need be listed.</summary>
     public IReadOnlyCollection<string> ExplicitDefaults { get; init; } = [];
 
+    /// <summary>The share of the disk that healing leaves free, in percent.</summary>
+    public int DiskLowPercent { get; init; } = 10;
+
     /// <summary>Size of a segment of the metadata log in bytes.</summary>
     public int MetadataSegmentBytes { get; init; } = 16 * 1024 * 1024;
 

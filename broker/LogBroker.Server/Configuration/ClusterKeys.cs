@@ -1,3 +1,4 @@
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 
 namespace LogBroker.Server.Configuration;
@@ -14,10 +15,14 @@ internal static class ClusterKeys
 
     public static readonly ConfigKey MetadataVoters = new("Cluster:MetadataVoters", ConfigType.Integer, "5",
         "The maximum number of voters in the metadata quorum; other nodes only replicate the metadata. The controller picks the largest "
-        + "odd number up to this whenever a node is added, removed or replaced. Use the same value on every node.")
+        + "odd number up to this whenever a node is added, removed, replaced or given up, or returns. Use the same value on every node.")
     { Min = 1, Max = VoterLists.NodesMax };
 
     public static readonly ConfigKey AutoBalance = new("Cluster:AutoBalance", ConfigType.Flag, "false",
         "Whether the controller balances replicas and leaders automatically, one move at a time and only while the cluster is healthy. "
         + "Use the same value on every node.");
+
+    public static readonly ConfigKey ReplaceAfter = new("Cluster:ReplaceAfter", ConfigType.Duration, "30m",
+        "How long a node may be unreachable before the controller moves its replicas to other nodes. -1 never moves them.")
+    { Min = DefaultKeys.ReplaceAfterMsMin, AllowsUnbounded = true, DefaultKey = DefaultKeys.ReplaceAfter };
 }

@@ -168,8 +168,8 @@ internal static class ConfigTable
     { Min = 0, Max = 3_600_000 };
 
     public static readonly ConfigKey DiskLowWatermark = new("Storage:DiskLowWatermark", ConfigType.Percent, "10%",
-        "With less free disk than this the node's status reports a problem.")
-    { Min = 0, Max = 90 };
+        "With less free disk than this the node's status reports a problem. Healing copies no replica that would take it below.")
+    { Min = 0, Max = 90, Sets = (s, n) => s with { DiskLowPercent = (int)n } };
 
     public static readonly ConfigKey TopicPartitions = new("TopicDefaults:Partitions", ConfigType.Integer, "3",
         "The default partition count of a new topic.")
@@ -341,6 +341,7 @@ internal static class ConfigTable
         ListenGrpc, ListenKafka, ListenHttp, ListenRegistry, ListenPeer, ListenInsecure,
         .. ListenerKeys.Section,
         ClusterPeers, ClusterKeys.Join, ClusterPeerSecretFile, SecurityKeys.PeerTls, ClusterKeys.MetadataVoters, ClusterKeys.AutoBalance,
+        ClusterKeys.ReplaceAfter,
         .. SecurityKeys.Sections,
         ConsoleKeys.Enabled, ConsoleKeys.AllowedHosts, ConsoleKeys.SampleInterval,
         HttpKeys.Records,

@@ -34,28 +34,34 @@ internal static class MoveTranslation
             new SettledVoters(PeerChecks.Epoch(o.Epoch), new ReplicaAssignment(VotersOf(o.Nodes), PeerChecks.ReassignmentId(o.Change))))),
     ]);
 
-    public static Wire.LoadsTold ToWire(LoadsReport report) => new()
+    public static Wire.LoadsTold ToWire(LoadsReport report)
     {
-        Round = report.Round,
-        Last = report.IsLast,
-        Loads =
+        var wire = new Wire.LoadsTold { Round = report.Round, Last = report.IsLast, Loads = { report.Loads.Select(ToWire) } };
+        if (report.SpareBytes is { } spareBytes)
         {
-            report.Loads.Select(l => new Wire.LoadsTold.Types.Load
-            {
-                TopicId = PeerTranslation.ToWire(l.Partition.Topic.Value),
-                Partition = l.Partition.Index,
-                Bytes = l.Bytes,
-                InSync = l.IsInSync,
-                Empty = l.IsEmpty,
-                Move = l.Move is { } move ? ToWire(move) : null,
-            }),
-        },
-    };
+            wire.SpareBytes = spareBytes;
+        }
+
+        return wire;
+    }
 
     public static LoadsReport ToMessage(Wire.LoadsTold report) => new(
         report.Round,
         [.. PeerChecks.AtMost(report.Loads, "loads", LoadsReport.LoadsMax).Select(ToLoad)],
-        report.Last);
+        report.Last)
+    {
+        SpareBytes = report.HasSpareBytes ? Math.Max(-1, report.SpareBytes) : null,
+    };
+
+    private static Wire.LoadsTold.Types.Load ToWire(PartitionLoad load) => new()
+    {
+        TopicId = PeerTranslation.ToWire(load.Partition.Topic.Value),
+        Partition = load.Partition.Index,
+        Bytes = load.Bytes,
+        InSync = load.IsInSync,
+        Empty = load.IsEmpty,
+        Move = load.Move is { } move ? ToWire(move) : null,
+    };
 
     private static PartitionLoad ToLoad(Wire.LoadsTold.Types.Load load) => new(
         PeerTranslation.Partition(load.TopicId, load.Partition),

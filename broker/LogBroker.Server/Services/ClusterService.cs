@@ -157,6 +157,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         response.DifferingSettings.Add(broker.Defaults.Current.Warnings());
         response.RetentionWaits.Add(RetentionWaitsFor(context.Caller));
         response.LimitWarnings.Add(LimitMethods.Warnings(broker.TopicLimits.Measured));
+        response.Healing.Add(broker.DescribeHealing(context.Caller.MayList).ToDictionary(node => node.Node.Value, node => node.Text));
         return response;
     }
 

@@ -163,6 +163,7 @@ internal sealed record BrokerOptions
                 ArchivesNewTopics = config.Number(ConfigTable.TopicArchive) != 0,
                 OffsetsRetentionMs = config.Number(ConfigTable.GroupsOffsetsRetention),
                 TransactionalIdExpiryMs = config.Number(TransactionKeys.IdExpiry),
+                ReplaceAfterMs = config.Number(ClusterKeys.ReplaceAfter),
             },
             Cluster = cluster,
             Archive = archive,

@@ -57,7 +57,7 @@ internal static class ClusterMoveCommands
                 ("cluster cancel-moves -t orders -p 3 --wait", "one move; returns once it is rolled back"),
             ],
             Details = "Works even if the target nodes are down. Their partial copies are deleted. Completed moves are not undone.\n"
-                + "A node that was to be removed and keeps a replica stays in the cluster.",
+                + "A node that was to be removed and keeps a replica stays in the cluster. Healing waits its full time again.",
             Run = async (context, ct) =>
             {
                 string? name = context.Arguments.GetValue(topic);

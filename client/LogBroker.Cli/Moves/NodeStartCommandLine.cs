@@ -77,7 +77,7 @@ internal static class NodeStartCommandLine
     private static bool IsShared(string key) => key switch
     {
         "Auth:AuditFile" or "Archive:UploadMemory" or "Archive:CacheMemory" or "Queues:MemoryMax" => false,
-        "Cluster:MetadataVoters" or "Cluster:AutoBalance" or "Console:SampleInterval" => true,
+        "Cluster:MetadataVoters" or "Cluster:AutoBalance" or "Cluster:ReplaceAfter" or "Console:SampleInterval" => true,
         _ => ShortFlags.ContainsKey(key)
             || key.Split(':')[0] is "Tls" or "Auth" or "Archive" or "TopicDefaults" or "Groups" or "Transactions" or "Queues",
     };

@@ -155,6 +155,7 @@ public sealed partial class ClusterAdmin
         OpenPorts = [.. status.OpenPorts],
         DifferingSettings = [.. status.DifferingSettings],
         LimitWarnings = [.. status.LimitWarnings],
+        Healing = status.Healing.ToDictionary(),
         Scrub = status.Scrub is null ? null : Describe(status.Scrub),
         RetentionWaits =
         [

@@ -126,6 +126,9 @@ public sealed record ClusterStatus
     /// <summary>The prefixes of topic names that are near or above their limit of bytes, each in a sentence.</summary>
     public IReadOnlyList<string> LimitWarnings { get; init; } = [];
 
+    /// <summary>From the controller, by id of an unreachable node: when healing begins, how far it is, or why it cannot act.</summary>
+    public IReadOnlyDictionary<int, string> Healing { get; init; } = new Dictionary<int, string>();
+
     /// <summary>The node's damaged replicas and the age of its scrub cycle.</summary>
     public ScrubState? Scrub { get; init; }
 

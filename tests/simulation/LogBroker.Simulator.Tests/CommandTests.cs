@@ -20,7 +20,7 @@ public sealed class CommandTests
         var output = new StringWriter();
         string others = Factors.NamesOf(Factors.All.Except([Factor.Groups, Factor.Tables]));
         Assert.Equal(0, SimulatorCommand.Run(["--seeds", "1", "--with", "groups,tables", "--without", others], output));
-        Assert.Contains("432 of 433 pairs never met:", output.ToString(), StringComparison.Ordinal);
+        Assert.Contains("462 of 463 pairs never met:", output.ToString(), StringComparison.Ordinal);
         Assert.Contains("  groups with compaction,transactions,", output.ToString(), StringComparison.Ordinal);
         Assert.Contains("refused: compaction with archive: a compacted topic", output.ToString(), StringComparison.Ordinal);
     }

@@ -371,8 +371,8 @@ public sealed class FoundBugTests
             "tables" => Swarm.OfTables(seed),
             "memory" => Swarm.OfMemory(seed),
             "default" => DefaultMix.Of( // as when the bugs were found
-                seed, new Narrowing { Without = new HashSet<Factor> { Factor.Snapshots, Factor.Quiet } }),
-            "every-factor" => DefaultMix.Of(seed, new Narrowing()),
+                seed, new Narrowing { Without = new HashSet<Factor> { Factor.Snapshots, Factor.Quiet, Factor.Healing } }),
+            "every-factor" => DefaultMix.Of(seed, new Narrowing { Without = new HashSet<Factor> { Factor.Healing } }),
             _ => Swarm.OfLog(seed),
         };
         Assert.Null(Simulation.Run(seed, swarm).Violation);

@@ -29,6 +29,9 @@ internal sealed record MembershipMix
     /// <summary>How often a node stays down for many seconds.</summary>
     public double SleepsPerSecond { get; init; }
 
+    /// <summary>The time after which the controller replaces an unreachable node's replicas; null for the built-in half hour.</summary>
+    public long? ReplaceAfterMs { get; init; }
+
     /// <summary>The fraction of voter set change steps that a crash or network partition follows immediately.</summary>
     public double AimedFaults { get; init; }
 

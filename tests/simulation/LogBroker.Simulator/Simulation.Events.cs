@@ -16,6 +16,11 @@ internal sealed partial class Simulation
             RunHealthy(() => _clients.RunToEnd(_recreated.Finish()));
         }
 
+        if (_selfHealing is not null)
+        {
+            RunHealthy(_selfHealing.LoseNode);
+        }
+
         bool toleratesSickNode = _cluster.Checks.Partitions.All(p => p.IsDeleted || p.Voters.InForce.Voters.Count >= 3 || !IsNeeded(p));
         if (_swarm.SicknessAfterHealing is { } sickness && toleratesSickNode)
         {
@@ -91,6 +96,7 @@ internal sealed partial class Simulation
             (Factor.Damage, HadFault("flip in a segment", "flip after the checkpoint", "flip in the journal", "unreadable segment")),
             (Factor.OldCopy, HadFault("old copy", "old snapshot")),
             (Factor.Moves, _membership?.Counts.Finished > 0),
+            (Factor.Healing, _selfHealing?.HasMovedBesideFaults == true),
             (Factor.Trims, _changes.HasTrimmed),
             (Factor.RecreatedTopics, _recreated?.Deletions > 0),
             (Factor.AddedPartitions, _changes.HasAddedPartition),

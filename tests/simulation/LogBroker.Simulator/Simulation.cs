@@ -54,6 +54,7 @@ internal sealed partial class Simulation
     private readonly SimUpgrade? _upgrade;
     private readonly DifferingDefaults? _defaults;
     private readonly MembershipChanges? _membership;
+    private readonly SelfHealing? _selfHealing;
     private readonly ArchiveWorkload? _archive;
     private readonly IndexWorkload? _index;
     private readonly RecreatedTopic? _recreated;
@@ -90,6 +91,7 @@ internal sealed partial class Simulation
         _values = _cluster.Random.Fork();
         _upgrade = swarm.OldVersions > 0 ? new SimUpgrade(_cluster, _cluster.Random.Fork(), swarm.OldVersions) : null;
         _membership = swarm.Membership is { } mix ? new MembershipChanges(_clients, mix, _faults, _cluster.Random.Fork()) : null;
+        _selfHealing = swarm.Membership?.ReplaceAfterMs is { } afterMs ? new SelfHealing(_cluster, _faults, afterMs) : null;
         _archive = swarm.Archive is null ? null : new ArchiveWorkload(_clients, _changes);
         _index = swarm.IsIndexed ? new IndexWorkload(_clients, () => [.. _changes.Partitions, .. _changes.Tables]) : null;
         _recreated = swarm.RecreatesTopic ? new RecreatedTopic(_clients, _changes, NewBatch) : null;
@@ -137,6 +139,7 @@ internal sealed partial class Simulation
     {
         RunFaults();
         _defaults?.End();
+        _selfHealing?.End();
         if (_swarm is { LosesMajority: true, LosesMajorityAfterHealing: false })
         {
             LetSurvivorFallBehind();
@@ -184,6 +187,7 @@ internal sealed partial class Simulation
         _upgrade?.Begin();
         _defaults?.Begin();
         _membership?.Begin();
+        _selfHealing?.Begin();
         BeginClients();
         _archive?.Begin(_readers);
         _index?.Begin();

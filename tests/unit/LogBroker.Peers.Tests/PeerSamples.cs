@@ -90,6 +90,7 @@ internal static class PeerSamples
         new CopiesRequestMessage(new() { Index = 2, Epoch = 7, Offset = 812 }),
         new LoadsQuery(3, OnlyMoving: true),
         new LoadsReport(3, [new PartitionLoad(Partition, 9, true, null), new PartitionLoad(Partition, 0, false, Copying)], IsLast: true),
+        new LoadsReport(4, [], IsLast: true) { SpareBytes = 1L << 40 },
     ];
 
     public static IEnumerable<PeerMessage> Responses { get; } =

@@ -32,6 +32,7 @@ internal static class KafkaDefaults
         [DefaultKeys.Partitions] = DefaultKeys.Partitions,
         [DefaultKeys.OffsetsRetention] = OffsetsRetentionMinutes,
         [DefaultKeys.TransactionalIdExpiry] = DefaultKeys.TransactionalIdExpiry,
+        [DefaultKeys.ReplaceAfter] = DefaultKeys.ReplaceAfter,
     };
 
     /// <summary>The built-in values that Kafka has under another key. It lists them only behind a value of the broker.</summary>
@@ -130,7 +131,8 @@ internal static class KafkaDefaults
     private static string NameOf(string key) => Names.GetValueOrDefault(key, "log." + key);
 
     private static KafkaConfigEntry EntryOf(DefaultKey key, KafkaConfigSynonym[] synonyms) =>
-        new(NameOf(key.Name), key.TopicKey is null && key.Type == TopicConfigType.Int64 ? TopicConfigType.Int32 : key.Type,
+        new(NameOf(key.Name),
+            key.Name is DefaultKeys.OffsetsRetention or DefaultKeys.TransactionalIdExpiry ? TopicConfigType.Int32 : key.Type,
             key.Documentation, IsReadOnly: false, synonyms);
 
     /// <summary>Kafka has both expiries as 32-bit numbers, whose largest stands for no limit.</summary>

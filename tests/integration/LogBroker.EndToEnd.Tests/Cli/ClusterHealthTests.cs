@@ -135,6 +135,36 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
+    public void The_warning_about_a_node_says_what_healing_does()
+    {
+        NodeReport controller = Reports.From(1, ThirdIsUnreachable, [Reports.Metadata(1)]);
+        var healing = new Dictionary<int, string> { [3] = "healing waits" };
+        controller = controller with { Status = controller.Status with { Healing = healing } };
+        NodeReport other = Reports.From(2, ThirdIsUnreachable, [Reports.Metadata(2)]);
+
+        ClusterHealth health = Reports.HealthOf([controller, other], Reports.Unreachable(3));
+
+        Assert.EndsWith("Connection refused); healing waits; see: logbroker cluster nodes", health.Summary, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("c", 1)]
+    [InlineData("b", 0)]
+    public void A_shared_rack_is_noted_if_another_has_no_replica(string fourthRack, int notes)
+    {
+        NodeDescription[] nodes = [.. new[] { "a", "a", "b", fourthRack }.Select((rack, i) => Reports.Node(i + 1) with { Rack = rack })];
+        NodeReport ReportOf(int id) =>
+            Reports.From(id, nodes, [Reports.Metadata(id), id == 1 ? Reports.Led("orders", 0, 1) : Reports.Followed("orders", 0, 1)]);
+
+        ClusterHealth health = Reports.HealthOf([.. Enumerable.Range(1, 4).Select(ReportOf)]);
+
+        Assert.True(health.IsHealthy);
+        Assert.Equal(
+            Enumerable.Repeat("1 partition has several replicas in one rack, and none in another: orders/0", notes),
+            health.Findings.Select(finding => finding.Sentence));
+    }
+
+    [Fact]
     public void A_node_that_was_never_reachable_is_reported()
     {
         NodeDescription[] nodes = [Reports.Node(1), Reports.Node(2), Reports.Node(3, NodeState.NeverHeard) with { Address = "" }];

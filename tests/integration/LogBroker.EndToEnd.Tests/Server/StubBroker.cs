@@ -56,6 +56,8 @@ internal sealed class StubBroker(int nodeId) : IBroker, IDefaults, ITopicLimits
 
     public IEnumerable<RetentionWait> RetentionWaits => [];
 
+    public IReadOnlyList<HealingStatus> DescribeHealing(Func<string, bool> mayName) => [];
+
     public Views.ISearchIndexes SearchIndexes => throw new NotSupportedException();
 
     public IMirrors Mirrors => throw new NotSupportedException();

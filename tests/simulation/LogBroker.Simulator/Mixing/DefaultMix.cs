@@ -9,7 +9,7 @@ internal sealed class DefaultMix
     private static readonly Factor[] NeedPeers =
     [
         Factor.Cuts, Factor.Wipes, Factor.OldCopy, Factor.Moves, Factor.Recovery, Factor.Upgrades, Factor.OfflinePartition, Factor.SickNode,
-        Factor.DamagedPartition, Factor.Damage,
+        Factor.DamagedPartition, Factor.Damage, Factor.Healing,
     ];
 
     private readonly ulong _seed;
@@ -20,6 +20,7 @@ internal sealed class DefaultMix
     private readonly SimRandom _accidentRandom; // likewise
     private readonly SimRandom _suspensionRandom; // likewise
     private readonly SimRandom _damageRandom; // likewise
+    private readonly SimRandom _healingRandom; // likewise
     private readonly HashSet<Factor> _factors;
 
     private DefaultMix(ulong seed, Narrowing narrowing)
@@ -32,8 +33,14 @@ internal sealed class DefaultMix
         _accidentRandom = new SimRandom(seed ^ 0xACC1_0000_ACC1_0000);
         _suspensionRandom = new SimRandom(seed ^ 0x5050_0000_5050_0000);
         _damageRandom = new SimRandom(seed ^ 0xB17F_0000_B17F_0000);
+        _healingRandom = new SimRandom(seed ^ 0x4EA1_0000_4EA1_0000);
         _factors = [.. Factors.All.Where(factor => RandomOf(factor).Chance(ChanceOf(factor)))];
         _factors.UnionWith(narrowing.With);
+        if (narrowing.With.Contains(Factor.Healing))
+        {
+            _factors.Add(Factor.Moves); // healing is part of that mix
+        }
+
         _factors.ExceptWith(narrowing.Without);
         foreach ((Factor one, Factor other, _) in Factors.Refused.Where(pair => Has(pair.One) && Has(pair.Other)))
         {
@@ -70,7 +77,7 @@ internal sealed class DefaultMix
     private static double ChanceOf(Factor factor) => factor switch
     {
         Factor.Crashes or Factor.Cuts or Factor.Journal => 0.7,
-        Factor.Archive or Factor.Trims or Factor.StoreOutages or Factor.Snapshots or Factor.Quiet => 0.5,
+        Factor.Archive or Factor.Trims or Factor.StoreOutages or Factor.Snapshots or Factor.Quiet or Factor.Healing => 0.5,
         Factor.Memory or Factor.Recovery or Factor.OldCopiesOfAll or Factor.Upgrades or Factor.OfflinePartition => 0.2,
         Factor.SickNode or Factor.Suspensions => 0.12,
         Factor.DamagedPartition => 0.25,
@@ -102,6 +109,7 @@ internal sealed class DefaultMix
         Factor.Suspensions => _suspensionRandom,
         Factor.DamagedPartition => _accidentRandom,
         Factor.Damage => _damageRandom,
+        Factor.Healing => _healingRandom,
         _ => _random,
     };
 
@@ -226,7 +234,20 @@ internal sealed class DefaultMix
 
         bool needsMajority = swarm.DamagesAtRest || Has(Factor.Damage) || Has(Factor.Recovery) || Has(Factor.SickNode);
         int nodes = needsMajority ? _random.Pick([3, 3, 4]) : _random.Pick([1, 2, 3, 3, 4]);
-        return MembershipMix.AddTo(swarm, keepsNodes ? Nodes : nodes, _random);
+        if (!Has(Factor.Healing))
+        {
+            return MembershipMix.AddTo(swarm, keepsNodes ? Nodes : nodes, _random);
+        }
+
+        // Three nodes have nowhere to move a replica. Fewer stay, so that healing meets a cluster's growth.
+        int founders = nodes < 3 ? nodes : _healingRandom.Pick([4, 5]);
+        swarm = MembershipMix.AddTo(swarm, keepsNodes ? Nodes : founders, _random);
+        MembershipMix mix = swarm.Membership! with
+        {
+            ReplaceAfterMs = _healingRandom.Pick([1_000, 1_000, 2_500]),
+            SleepsPerSecond = 0.1 + _healingRandom.UpTo(0.3),
+        };
+        return swarm with { Membership = mix };
     }
 
     /// <summary>Adds the events that are an operator's commands, or that have a phase of their own.</summary>

@@ -37,6 +37,7 @@ internal enum Factor
     SickNode,
     DamagedPartition,
     Damage,
+    Healing,
 }
 
 /// <summary>The names of factors on the command line, and the pairs that the product refuses.</summary>
