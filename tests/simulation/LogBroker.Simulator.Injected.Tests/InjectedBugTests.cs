@@ -59,9 +59,9 @@ public sealed class InjectedBugTests
         { 38, "membership", 1, 40 },
         { 39, "membership", 5, 40 },
         { 40, "membership", 1, 40 },
-        { 42, "membership", 16, 40 },
+        { 42, "membership", 1, 40 },
         { 43, "membership", 1, 40 },
-        { 45, "membership", 14, 40 },
+        { 45, "membership", 17, 40 },
         { 47, "membership", 6, 138 },
         { 161, "recovery", 1, 20 },
         { 162, "recovery", 1, 20 },
@@ -74,7 +74,7 @@ public sealed class InjectedBugTests
         { 208, "transactions", 34, 200 },
         { 209, "transactions", 87, 200 },
         { 210, "transactions", 1, 200 },
-        { 211, "transactions", 3, 200 },
+        { 211, "transactions", 5, 200 },
         { 212, "transactions", 5, 200 },
         { 213, "transactions", 2, 200 },
         { 301, "queues", 1, 200 },
@@ -97,15 +97,15 @@ public sealed class InjectedBugTests
     /// <summary>These bugs need several features or events at once. Each must violate the expected invariant.</summary>
     [Theory]
     [InlineData(501, 91, "AckedIsKept")]
-    [InlineData(502, 54, "StoredStaysReadable")]
-    [InlineData(503, 91, "StoredStaysReadable")]
+    [InlineData(502, 91, "StoredStaysReadable")]
+    [InlineData(503, 126, "StoredStaysReadable")]
     [InlineData(504, 21, "EndsByTimeout")]
     [InlineData(505, 30, "FullDiskGetsRoom")]
     [InlineData(701, 19, "Converges")]
     [InlineData(801, 21, "SnapshotIsReplay")]
-    [InlineData(901, 16, "LastCopyIsKept")]
-    [InlineData(902, 25, "LastCopyIsKept")]
-    [InlineData(907, 6, "NoWrongByte")]
+    [InlineData(901, 31, "LastCopyIsKept")]
+    [InlineData(902, 4, "LastCopyIsKept")]
+    [InlineData(907, 31, "NoWrongByte")]
     [Guarantee("An accident on one node deletes nothing")]
     public void ASeedOfTheDefaultMixFindsTheBug(int script, int first, string invariant)
     {
