@@ -27,7 +27,7 @@ internal sealed class DeadLetterSender(
     private bool _isBusy;
     private long _retryAtMs;
 
-    /// <summary>The id in this sender's plans. A stored one is not continued: if the state went back, its next epochs are used up.</summary>
+    /// <summary>The id in this sender's plans. A stored one is not continued: if the state went back, its next epochs are used.</summary>
     private ProducerId? _producer;
 
     /// <summary>Why the last attempt failed; null after a success.</summary>
