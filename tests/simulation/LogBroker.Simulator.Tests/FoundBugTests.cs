@@ -360,6 +360,7 @@ public sealed class FoundBugTests
     [InlineData("every-factor", 51816032UL)] // a repair took the markers that a roll had moved for a lost tail, and caused doubt
     [InlineData("every-factor", 870128UL)] // a coordinator on a damaged log was loaded again without pause
     [InlineData("every-factor", 177104910UL)] // after the healing, look-ups of the index kept the archive's tiny cache from the readers
+    [InlineData("every-factor", 940274UL)] // one look-up at a time still kept that cache from a queue's dead letters
     [InlineData("every-factor", 933815UL)] // a compacted log that outlived its deletion was copied again, which the checker took for a loss
     public void SeedsThatOnceFoundABugNowPass(string mixture, ulong seed)
     {

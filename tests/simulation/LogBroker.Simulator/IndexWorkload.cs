@@ -14,8 +14,7 @@ internal sealed class IndexWorkload(Clients clients, Func<IReadOnlyList<TopicPar
 
     private readonly SimRandom _random = clients.Random.Fork();
     private readonly Lazy<IndexBuilder> _builder = new(() => new IndexBuilder());
-    private readonly Dictionary<Broker, Task> _lastLookUps = [];
-    private bool _isHealed;
+    private bool _skipsArchive;
 
     /// <summary>Lookups that an index file or an object's index answered.</summary>
     public int Hits { get; private set; }
@@ -25,10 +24,10 @@ internal sealed class IndexWorkload(Clients clients, Func<IReadOnlyList<TopicPar
     public void Begin() => clients.Cluster.Scheduler.After(SimScheduler.Ms(_random.Between(1, StepMsMax)), Step);
 
     /// <summary>
-    /// From now on a node gets one look-up at a time. They come faster than an archive's tiny cache serves them, and dozens that wait would
-    /// take nearly all of it from the readers whose progress is checked.
+    /// From now on, look-ups leave an archive's tiny cache alone. Each holds a download for seconds, so they would take nearly all of it
+    /// from the readers and queues whose progress is checked (A10).
     /// </summary>
-    public void Heal() => _isHealed = true;
+    public void Heal() => _skipsArchive = clients.Swarm.Archive?.Settings.CacheBytesMax == ArchiveMix.TinyCacheBytes;
 
     public void Add(ReadOnlySpan<byte> batches, IndexBuilder builder)
     {
@@ -53,9 +52,7 @@ internal sealed class IndexWorkload(Clients clients, Func<IReadOnlyList<TopicPar
 
         TopicPartition partition = _random.Pick(partitions());
         double fraction = _random.NextDouble();
-        _random.Pick(clients.Cluster.Nodes).Call(broker => _isHealed && _lastLookUps.GetValueOrDefault(broker) is { IsCompleted: false }
-            ? Task.CompletedTask
-            : _lastLookUps[broker] = LookUp(broker, partition, fraction));
+        _random.Pick(clients.Cluster.Nodes).Call(broker => LookUp(broker, partition, fraction));
     }
 
     private async Task LookUp(Broker broker, TopicPartition partition, double fraction)
@@ -66,6 +63,11 @@ internal sealed class IndexWorkload(Clients clients, Func<IReadOnlyList<TopicPar
         }
 
         var at = new Offset((long)(fraction * hosted.Replica!.Log.Bounds.HighWatermark.Value));
+        if (_skipsArchive && hosted.Replica.Reads.MayBeArchived(at))
+        {
+            return;
+        }
+
         var command = new FetchCommand([new FetchItem(partition, at, 1, Epoch.None)], 1, 1, 0) { AllowsFollower = true };
         if (await broker.Fetch(command, CancellationToken.None) is not { IsOk: true } response)
         {

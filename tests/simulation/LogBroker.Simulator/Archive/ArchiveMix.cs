@@ -5,6 +5,9 @@ namespace LogBroker.Simulator;
 /// <summary>The archive of a seed, and how its store misbehaves. Objects, blocks and the cache are tiny. Immutable.</summary>
 internal sealed record ArchiveMix
 {
+    /// <summary>A cache with room for only a few downloads.</summary>
+    public const int TinyCacheBytes = 64_000;
+
     public required ArchiveSettings Settings { get; init; }
 
     public required SimStoreFaults Faults { get; init; }
@@ -82,7 +85,7 @@ internal sealed record ArchiveMix
         UploadIntervalMs = random.Pick([200, 1_000, 3_000]),
         ObjectBytesMax = random.Pick([4_000, 30_000, 200_000]),
         UploadBytesMax = random.Pick([10_000, 1 << 20]),
-        CacheBytesMax = random.Pick([64_000, 1 << 20]),
+        CacheBytesMax = random.Pick([TinyCacheBytes, 1 << 20]),
         BlockBytes = random.Pick([500, 4_000]),
         DownloadBytesMax = random.Pick([4_000, 16_000]),
         Paging = new ObjectPaging(PageObjects: 3, KeptObjects: 1),
