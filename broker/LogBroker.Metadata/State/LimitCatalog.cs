@@ -33,7 +33,8 @@ internal sealed class LimitCatalog(PrefixLimits[] all)
     /// <param name="topic">The topic, with the replication factor of the new partitions.</param>
     /// <param name="added">The number of new partitions.</param>
     /// <param name="catalog">The topics before the change.</param>
-    public BrokerError? CheckNewPartitions(TopicInfo topic, int added, TopicCatalog catalog)
+    /// <param name="uncommitted">Other topics that are being created.</param>
+    public BrokerError? CheckNewPartitions(TopicInfo topic, int added, TopicCatalog catalog, params IReadOnlyList<TopicInfo> uncommitted)
     {
         if (added <= 0)
         {
@@ -42,7 +43,8 @@ internal sealed class LimitCatalog(PrefixLimits[] all)
 
         foreach (PrefixLimits limits in Matching(topic.Name).Where(limits => limits.PartitionsMax is not null))
         {
-            int used = TopicsOf(limits, catalog).Sum(each => each.PartitionCount);
+            int used = TopicsOf(limits, catalog).Concat(uncommitted.Where(each => limits.Matches(each.Name)))
+                .Sum(each => each.PartitionCount);
             if (used + added > limits.PartitionsMax)
             {
                 return Violation(

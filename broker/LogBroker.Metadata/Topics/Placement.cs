@@ -18,14 +18,16 @@ internal static class Placement
     /// <param name="topic">The topic, which may have partitions already.</param>
     /// <param name="count">New partitions.</param>
     /// <param name="replicas">Replicas of each; at most <see cref="MetadataState.EligibleNodes"/>.</param>
+    /// <param name="uncommitted">Other topics that are being created, with their placements.</param>
     public static IReadOnlyList<PartitionPlacement> Choose(
-        MetadataState state, Func<NodeId, NodePresence> presenceOf, TopicId topic, int count, int replicas)
+        MetadataState state, Func<NodeId, NodePresence> presenceOf, TopicId topic, int count, int replicas,
+        params IReadOnlyList<TopicInfo> uncommitted)
     {
         NodeCandidate[] candidates =
             [.. state.EligibleNodes.Select(n => new NodeCandidate(n, presenceOf(n.Node), state.Draining.Contains(n.Node)))];
         Invariant.Require(replicas > 0 && replicas <= candidates.Length);
         Dictionary<NodeId, NodeCandidate> candidateOf = candidates.ToDictionary(s => s.Node.Node);
-        foreach (PartitionInfo partition in state.Catalog.Topics.SelectMany(PartitionInfo.AllOf))
+        foreach (PartitionInfo partition in state.Catalog.Topics.Concat(uncommitted).SelectMany(PartitionInfo.AllOf))
         {
             IReadOnlyList<NodeId> nodes = partition.FinalNodes;
             for (int i = 0; i < nodes.Count; i++)

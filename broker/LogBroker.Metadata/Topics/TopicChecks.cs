@@ -264,7 +264,8 @@ internal static class TopicChecks
         overrides.Where(o => o.Key != TopicConfigKeys.RetentionQueues || config.RetentionForQueues != RetentionForQueues.Auto)
             .ToDictionary(o => o.Key, o => TopicConfigKeys.Find(o.Key)!.Show(config), StringComparer.Ordinal);
 
-    private static string Fold(string name) => name.Replace('.', '_');
+    /// <summary>Two names collide if this gives the same for both.</summary>
+    public static string Fold(string name) => name.Replace('.', '_');
 
     private static BrokerError TopicError(ErrorCode code, string topic, string message) => new(code, message)
     {

@@ -6,12 +6,14 @@ namespace LogBroker.Metadata;
 
 /// <summary>
 /// Topic administration: create, configure, add partitions, delete, describe. A change is validated, committed to the metadata log and
-/// then carried out, all through <see cref="Controller"/> and under its lock. Stateless.
+/// then carried out, all through <see cref="Controller"/> and under its lock. Thread-safe.
 /// </summary>
 internal sealed class TopicCommands(
     LocalNode self, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes, ClusterView cluster,
     Controller controller, TickWatches watches, Func<HostedTopic, CancellationToken, Task<bool?>> findRecords)
 {
+    private readonly WaitingCreations _creations = new(controller);
+
     /// <summary>Implements <c>IBroker.CreateTopic</c>.</summary>
     public async ValueTask<Result<TopicDescription>> Create(CreateTopicCommand command, CancellationToken cancellation)
     {
@@ -26,43 +28,105 @@ internal sealed class TopicCommands(
             return planned.Error;
         }
 
-        Result<TopicDescription> created = await controller.Run<TopicDescription>(cancellation, async () =>
+        if (command.ValidateOnly)
         {
-            TopicInfo topic = planned.Value;
-            if (TopicChecks.FindExisting(topic, cluster.Hosted.Catalog) is { } existing)
+            return await controller.Run(cancellation, () => Task.FromResult(Preview(command, planned.Value)));
+        }
+
+        Result<TopicDescription> created = await _creations.Run(new TopicCreation(command, planned.Value), CreateAll, cancellation);
+        return created.IsOk ? await WithLeaders(created.Value) : created;
+    }
+
+    private Result<TopicDescription> Preview(CreateTopicCommand command, TopicInfo planned)
+    {
+        if (DescribeExisting(planned) is { } existing)
+        {
+            return existing;
+        }
+
+        Result<TopicInfo> admitted = Admit(command, planned, uncommitted: []);
+        return admitted.IsOk
+            ? new HostedTopic(admitted.Value, []).Describe() with { Partitions = PlannedPartitions(admitted.Value, command.Replicas) }
+            : admitted.Error;
+    }
+
+    /// <summary>Null if the name is free; the topic if the same request has created it; otherwise an error.</summary>
+    private Result<TopicDescription>? DescribeExisting(TopicInfo topic)
+    {
+        if (TopicChecks.FindExisting(topic, cluster.Hosted.Catalog) is not { } existing)
+        {
+            return null;
+        }
+
+        return existing.IsOk ? cluster.Hosted.Find(topic.Name)!.Describe() : existing.Error;
+    }
+
+    /// <summary>Checks a new topic against the cluster, and against the topics that are committed before it or with it.</summary>
+    private Result<TopicInfo> Admit(CreateTopicCommand command, TopicInfo topic, IReadOnlyList<TopicInfo> uncommitted)
+    {
+        int partitionsBefore = cluster.Hosted.PartitionCount + uncommitted.Sum(other => other.PartitionCount);
+        BrokerError? refusal = TopicChecks.Capacity(partitionsBefore, topic.PartitionCount)
+            ?? TopicChecks.Replicas(command.Replicas, topic.PartitionCount, topic.ReplicationFactor, IsStayingMember)
+            ?? CheckNewPartitions(topic, topic.PartitionCount, uncommitted)
+            ?? Unregistered(command.Replicas);
+        return refusal ?? TopicSettingEffects.Apply(topic, command.Config, self.Settings.HasArchive);
+    }
+
+    /// <summary>Creates topics in as few commits as they fit into. Each is checked and placed as if those before it existed.</summary>
+    private async Task CreateAll(List<TopicCreation> creations)
+    {
+        var usedDirectories = new Lazy<HashSet<string>>(UsedDirectories);
+        List<TopicInfo> uncommitted = [];
+        List<(TopicCreation Creation, NewTopic New)> admitted = [];
+        foreach (TopicCreation creation in creations)
+        {
+            if (DescribeExisting(creation.Planned) is { } existing)
             {
-                return existing.IsOk ? cluster.Hosted.Find(topic.Name)!.Describe() : existing.Error;
+                creation.Done.SetResult(existing);
+                continue;
             }
 
-            BrokerError? refusal = TopicChecks.Capacity(cluster.Hosted.PartitionCount, topic.PartitionCount)
-                ?? TopicChecks.Replicas(command.Replicas, topic.PartitionCount, topic.ReplicationFactor, IsStayingMember)
-                ?? CheckNewPartitions(topic, topic.PartitionCount)
-                ?? Unregistered(command.Replicas);
-            Result<TopicInfo> admitted = refusal ?? TopicSettingEffects.Apply(topic, command.Config, self.Settings.HasArchive);
-            if (!admitted.IsOk)
+            Result<TopicInfo> topic = Admit(creation.Command, creation.Planned, uncommitted);
+            Result<NewTopic> prepared =
+                topic.IsOk ? Prepare(topic.Value, creation.Command.Replicas, usedDirectories, uncommitted) : topic.Error;
+            if ((prepared.Error ?? cluster.Metadata.CheckSize(prepared.Value.Records)) is { } refusal)
             {
-                return admitted.Error;
+                creation.Done.SetResult(refusal);
+                continue;
             }
 
-            topic = admitted.Value;
-            if (command.ValidateOnly)
+            uncommitted.Add(prepared.Value.Topic);
+            admitted.Add((creation, prepared.Value));
+        }
+
+        BrokerError? error = null;
+        while (admitted.Count > 0)
+        {
+            int count = admitted.Count;
+            while (count > 1 && cluster.Metadata.CheckSize([.. admitted.Take(count).SelectMany(each => each.New.Records)]) is not null)
             {
-                return new HostedTopic(topic, []).Describe() with { Partitions = PlannedPartitions(topic, command.Replicas) };
+                count /= 2;
             }
 
-            if (await Add(topic, command.Replicas) is { } error)
+            error ??= await controller.CommitAndHost([.. admitted.Take(count).SelectMany(each => each.New.Records)]);
+            foreach ((TopicCreation creation, NewTopic added) in admitted.Take(count))
             {
-                return error;
+                creation.Done.SetResult(error is null ? OnCreated(creation.Command, added.Topic) : error);
             }
 
-            if (command.ReplicationFactor > 0 && command.ReplicationFactor < topic.ReplicationFactor)
-            {
-                ControlLog.ReplicationFactorRaised(self.Log, topic.Name, topic.ReplicationFactor, command.ReplicationFactor);
-            }
+            admitted.RemoveRange(0, count);
+        }
+    }
 
-            return cluster.Hosted.Find(topic.Name)!.Describe();
-        });
-        return created.IsOk && !command.ValidateOnly ? await WithLeaders(created.Value) : created;
+    private TopicDescription OnCreated(CreateTopicCommand command, TopicInfo topic)
+    {
+        ControlLog.TopicCreated(self.Log, topic.Name, topic.Id.ToString(), topic.PartitionCount);
+        if (command.ReplicationFactor > 0 && command.ReplicationFactor < topic.ReplicationFactor)
+        {
+            ControlLog.ReplicationFactorRaised(self.Log, topic.Name, topic.ReplicationFactor, command.ReplicationFactor);
+        }
+
+        return cluster.Hosted.Find(topic.Name)!.Describe();
     }
 
     /// <summary>Returns the limit of a prefix that a new topic would break, by this node's metadata; else null. Any node.</summary>
@@ -83,14 +147,14 @@ internal sealed class TopicCommands(
         return TopicChecks.Plan(command, self.Defaults, nodes);
     }
 
-    private BrokerError? CheckNewPartitions(TopicInfo topic, int added) =>
-        cluster.Metadata.State.TopicLimits.CheckNewPartitions(topic, added, cluster.Metadata.State.Catalog);
+    private BrokerError? CheckNewPartitions(TopicInfo topic, int added, IReadOnlyList<TopicInfo> uncommitted) =>
+        cluster.Metadata.State.TopicLimits.CheckNewPartitions(topic, added, cluster.Metadata.State.Catalog, uncommitted);
 
     /// <summary>The partitions that a topic would have if it were created now, each with the node that would lead it first.</summary>
     private PartitionDescription[] PlannedPartitions(TopicInfo topic, IReadOnlyList<IReadOnlyList<NodeId>>? replicas)
     {
         bool hasNodes = !self.IsStandalone && topic.ReplicationFactor <= cluster.Metadata.State.EligibleNodes.Count;
-        IReadOnlyList<PartitionPlacement> placed = hasNodes ? Place(topic, topic.PartitionCount, replicas, Presences()) : [];
+        IReadOnlyList<PartitionPlacement> placed = hasNodes ? Place(topic, topic.PartitionCount, replicas, Presences(), []) : [];
         return
         [
             .. Enumerable.Range(0, topic.PartitionCount).Select(i =>
@@ -116,6 +180,21 @@ internal sealed class TopicCommands(
     public async Task<BrokerError?> Add(
         TopicInfo topic, IReadOnlyList<IReadOnlyList<NodeId>>? replicas = null, params IReadOnlyList<MetadataRecord> more)
     {
+        Result<NewTopic> prepared = Prepare(topic, replicas, new Lazy<HashSet<string>>(UsedDirectories), uncommitted: []);
+        if ((prepared.Error ?? await controller.CommitAndHost([.. prepared.Value.Records, .. more])) is { } error)
+        {
+            return error;
+        }
+
+        ControlLog.TopicCreated(self.Log, topic.Name, prepared.Value.Topic.Id.ToString(), topic.PartitionCount);
+        return null;
+    }
+
+    /// <summary>Gives a new topic an id unless it has one, and places its partitions.</summary>
+    private Result<NewTopic> Prepare(
+        TopicInfo topic, IReadOnlyList<IReadOnlyList<NodeId>>? replicas, Lazy<HashSet<string>> usedDirectories,
+        IReadOnlyList<TopicInfo> uncommitted)
+    {
         if (TooFewNodes(topic) is { } tooFew)
         {
             return tooFew;
@@ -123,24 +202,19 @@ internal sealed class TopicCommands(
 
         if (topic.Id == default)
         {
-            topic = topic with { Id = NewTopicId(topic.Name) };
+            topic = topic with { Id = NewTopicId(topic.Name, usedDirectories.Value) };
         }
 
         var record = new MetadataRecord.TopicCreated(
             topic.Id, topic.Name, topic.PartitionCount, topic.ReplicationFactor, topic.Overrides, topic.RequestId);
-        Result<MetadataRecord[]> placed = PlacementRecords(topic, 0, topic.PartitionCount, replicas);
+        Result<MetadataRecord.PartitionsPlaced[]> placed = PlacementRecords(topic, 0, topic.PartitionCount, replicas, uncommitted);
         if (!placed.IsOk)
         {
             return placed.Error;
         }
 
-        if (await controller.CommitAndHost([record, .. placed.Value, .. RecompressionRecords(topic), .. more]) is { } error)
-        {
-            return error;
-        }
-
-        ControlLog.TopicCreated(self.Log, topic.Name, topic.Id.ToString(), topic.PartitionCount);
-        return null;
+        topic = topic with { Placements = [.. placed.Value.SelectMany(each => each.Placements)] };
+        return new NewTopic(topic, [record, .. placed.Value, .. RecompressionRecords(topic)]);
     }
 
     /// <summary>Waits, with a timeout, until all partitions of a new topic have a leader, so it is usable immediately.</summary>
@@ -161,15 +235,16 @@ internal sealed class TopicCommands(
         topic.IsRecompressionEnabled ? [new MetadataRecord.RecompressionEnabled(topic.Id)] : [];
 
     /// <summary>The record that places new partitions; none in a single-node cluster.</summary>
-    private Result<MetadataRecord[]> PlacementRecords(TopicInfo topic, int first, int count, IReadOnlyList<IReadOnlyList<NodeId>>? replicas)
+    private Result<MetadataRecord.PartitionsPlaced[]> PlacementRecords(
+        TopicInfo topic, int first, int count, IReadOnlyList<IReadOnlyList<NodeId>>? replicas, IReadOnlyList<TopicInfo> uncommitted)
     {
         if (self.IsStandalone)
         {
-            return Array.Empty<MetadataRecord>();
+            return Array.Empty<MetadataRecord.PartitionsPlaced>();
         }
 
         Dictionary<NodeId, NodePresence> presences = Presences();
-        IReadOnlyList<PartitionPlacement> placements = Place(topic, count, replicas, presences);
+        IReadOnlyList<PartitionPlacement> placements = Place(topic, count, replicas, presences, uncommitted);
         foreach (PartitionPlacement placement in placements)
         {
             // Only a leader restores voting rights (R24), so a partition without a majority that has them would never elect one.
@@ -190,16 +265,17 @@ internal sealed class TopicCommands(
             }
         }
 
-        return new MetadataRecord[] { new MetadataRecord.PartitionsPlaced(topic.Id, first, placements) };
+        return new[] { new MetadataRecord.PartitionsPlaced(topic.Id, first, placements) };
     }
 
     private Dictionary<NodeId, NodePresence> Presences() =>
         cluster.Metadata.State.Nodes.ToDictionary(node => node.Node, node => NodePresence.Of(node.Node, self, peers));
 
     private IReadOnlyList<PartitionPlacement> Place(
-        TopicInfo topic, int count, IReadOnlyList<IReadOnlyList<NodeId>>? replicas, Dictionary<NodeId, NodePresence> presences) =>
+        TopicInfo topic, int count, IReadOnlyList<IReadOnlyList<NodeId>>? replicas, Dictionary<NodeId, NodePresence> presences,
+        IReadOnlyList<TopicInfo> uncommitted) =>
         replicas is null
-            ? Placement.Choose(cluster.Metadata.State, node => presences[node], topic.Id, count, topic.ReplicationFactor)
+            ? Placement.Choose(cluster.Metadata.State, node => presences[node], topic.Id, count, topic.ReplicationFactor, uncommitted)
             : Placement.Given(cluster.Metadata.State, node => presences[node], replicas);
 
     /// <summary>Implements <c>IBroker.AlterTopic</c>.</summary>
@@ -273,7 +349,7 @@ internal sealed class TopicCommands(
             BrokerError? refusal = TopicChecks.CheckPartitionCount(info, partitions)
                 ?? TopicChecks.Capacity(cluster.Hosted.PartitionCount, more)
                 ?? TopicChecks.Replicas(command.Replicas, more, info.ReplicationFactor, IsStayingMember)
-                ?? CheckNewPartitions(info, more)
+                ?? CheckNewPartitions(info, more, uncommitted: [])
                 ?? Unregistered(command.Replicas)
                 ?? (more > 0 ? TooFewNodes(info) : null);
             if (refusal is not null)
@@ -292,7 +368,7 @@ internal sealed class TopicCommands(
                 return found.Value.Describe();
             }
 
-            Result<MetadataRecord[]> placed = PlacementRecords(info, info.PartitionCount, more, command.Replicas);
+            Result<MetadataRecord.PartitionsPlaced[]> placed = PlacementRecords(info, info.PartitionCount, more, command.Replicas, []);
             if (!placed.IsOk)
             {
                 return placed.Error;
@@ -417,19 +493,24 @@ internal sealed class TopicCommands(
         return null;
     }
 
-    /// <summary>Returns a new topic id whose directory name no existing or deleted topic uses.</summary>
-    private TopicId NewTopicId(string name)
+    /// <summary>The directory names of the existing and the deleted topics.</summary>
+    private HashSet<string> UsedDirectories() => cluster.Hosted.Catalog.Topics.Select(t => DataDirectory.NameOf(t.Name, t.Id))
+        .Concat(cluster.Metadata.State.Deleted.Select(t => DataDirectory.NameOf(t.Value.Name, t.Key)))
+        .Concat(directory.ListPartitions().Select(p => p.TopicDirectory))
+        .ToHashSet(StringComparer.Ordinal);
+
+    /// <summary>Returns a new topic id whose directory name is not used, and adds that name.</summary>
+    private TopicId NewTopicId(string name, HashSet<string> usedDirectories)
     {
-        var used = cluster.Hosted.Catalog.Topics.Select(t => DataDirectory.NameOf(t.Name, t.Id))
-            .Concat(cluster.Metadata.State.Deleted.Select(t => DataDirectory.NameOf(t.Value.Name, t.Key)))
-            .Concat(directory.ListPartitions().Select(p => p.TopicDirectory))
-            .ToHashSet(StringComparer.Ordinal);
         TopicId id;
         do
         {
             id = new TopicId(self.Settings.NewId());
         }
-        while (used.Contains(DataDirectory.NameOf(name, id)));
+        while (!usedDirectories.Add(DataDirectory.NameOf(name, id)));
         return id;
     }
+
+    /// <summary>A topic with its id and placements, and the records that create it.</summary>
+    private sealed record NewTopic(TopicInfo Topic, MetadataRecord[] Records);
 }

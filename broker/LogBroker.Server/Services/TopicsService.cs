@@ -177,10 +177,11 @@ internal sealed class TopicsService(IBroker broker)
             Internal = TopicName.IsInternal(topic.Name),
             ReplicationFactor = topic.ReplicationFactor,
         };
+        bool isPlanned = topic.Id == default; // a look-up of its replicas would describe the whole cluster anew, in vain
         foreach (var partition in topic.Partitions)
         {
             var name = new TopicPartition(topic.Name, partition.Partition);
-            message.Partitions.Add(ToMessage(partition, isBrief ? [] : _cluster.Replicas(name)));
+            message.Partitions.Add(ToMessage(partition, isBrief || isPlanned ? [] : _cluster.Replicas(name)));
         }
 
         if (!caller.May(AccessOperation.DescribeConfigs, AccessResource.Topic, topic.Name))
