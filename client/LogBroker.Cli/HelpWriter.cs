@@ -8,7 +8,7 @@ internal static class HelpWriter
 {
     /// <summary>The meaning of the exit codes.</summary>
     public const string ExitCodes = "0 ok, 1 unexpected, 2 usage, 3 not found, 4 conflict, 5 not allowed, 6 unavailable, 7 timeout, "
-        + "8 done in part, 9 damaged data found, 10 check: warning, 11 check: critical, 130 interrupted.";
+        + "8 done in part, 9 damaged data found, 10 check: warning, 11 check: critical, 12 check: drift, 130 interrupted.";
 
     private const int WidthMax = 110;
 

@@ -13,6 +13,8 @@ internal static class ClusterCommands
         ClusterListCommands.Nodes(),
         ClusterListCommands.Partitions(),
         ClusterConfigCommands.Create(),
+        ClusterExport.Create(),
+        ClusterApply.Create(),
         ClusterLeaderCommands.TransferLeader(),
         ClusterLeaderCommands.Drain(),
         ClusterLeaderCommands.Undrain(),

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>Describes what a change of the cluster's defaults makes due for deletion.</summary>
+/// <summary>Describes what a change of the cluster's defaults, or of a topic's settings, makes due for deletion.</summary>
 internal static class DueDeletions
 {
     private const int ParallelTopics = 16;
@@ -38,6 +38,25 @@ internal static class DueDeletions
         }
 
         return lines;
+    }
+
+    /// <summary>One line for each kind of a topic's data that may go.</summary>
+    public static async Task<List<string>> DescribeAsync(
+        LogBrokerClient client, TopicDescription before, TopicDescription after, DateTimeOffset now, CancellationToken ct)
+    {
+        Dictionary<string, string> changes = after.Config
+            .Where(entry => entry.Key is Policy or RetentionMs or RetentionBytes)
+            .Where(entry => entry.Value != TopicComparison.ValueOf(before, entry.Key))
+            .ToDictionary(entry => entry.Key, entry => entry.Value);
+        List<string> lines = changes.Count > 0 ? await OfTopicAsync(client, before, changes, now, ct) : [];
+        if (IsArchived(before) && !IsArchived(after))
+        {
+            lines.Add($"{before.Name}: its archive, with the records that no disk has");
+        }
+
+        return lines;
+
+        static bool IsArchived(TopicDescription topic) => TopicComparison.ValueOf(topic, SettingValues.ArchiveKey) == "true";
     }
 
     private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);

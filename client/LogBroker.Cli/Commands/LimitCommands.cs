@@ -13,7 +13,7 @@ internal static class LimitCommands
     private const string MinReplicas = "min-replicas";
     private const string AllowMemory = "allow-memory";
 
-    private static readonly string[] Keys = [Partitions, Bytes, MinReplicas, AllowMemory];
+    public static readonly string[] Keys = [Partitions, Bytes, MinReplicas, AllowMemory];
 
     public static CliCommand Create() =>
         new("limit", "Limit the partitions, bytes and settings of the topics with a prefix.") { Set(), List(), Delete() };
@@ -100,7 +100,7 @@ internal static class LimitCommands
     }
 
     /// <summary>Sets one limit, or removes it if the value is null.</summary>
-    private static PrefixLimits With(PrefixLimits limits, string key, string? value) => key switch
+    public static PrefixLimits With(PrefixLimits limits, string key, string? value) => key switch
     {
         Partitions => limits with { PartitionsMax = value is null ? null : ParseCount(key, value) },
         Bytes => limits with { BytesMax = value is null ? null : ParseSize(value) },
@@ -108,6 +108,19 @@ internal static class LimitCommands
         AllowMemory => limits with { AllowsMemoryDurability = value is null || ParseSwitch(value) },
         _ => throw CliException.Usage($"{ShownValue.Of(key)} is not a limit", $"the limits are {string.Join(", ", Keys)}"),
     };
+
+    /// <summary>The limits that are set, as <see cref="With"/> takes them.</summary>
+    public static Dictionary<string, string> ValuesOf(PrefixLimits limits)
+    {
+        (string Key, string? Value)[] values =
+        [
+            (Partitions, limits.PartitionsMax?.ToString(CultureInfo.InvariantCulture)),
+            (Bytes, limits.BytesMax is { } bytes ? HumanUnits.OfBytes(bytes) : null),
+            (MinReplicas, limits.ReplicasMin?.ToString(CultureInfo.InvariantCulture)),
+            (AllowMemory, limits.AllowsMemoryDurability ? null : "false"),
+        ];
+        return values.Where(each => each.Value is not null).ToDictionary(each => each.Key, each => each.Value!);
+    }
 
     private static int ParseCount(string key, string value) =>
         int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out int count)

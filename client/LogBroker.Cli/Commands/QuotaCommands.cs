@@ -98,5 +98,5 @@ internal static class QuotaCommands
         }),
     ];
 
-    private static string? Shown(string? name) => name == QuotaEntity.Default ? QuotaArguments.Default : name;
+    public static string? Shown(string? name) => name == QuotaEntity.Default ? QuotaArguments.Default : name;
 }

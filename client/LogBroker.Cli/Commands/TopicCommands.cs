@@ -30,7 +30,7 @@ internal static class TopicCommands
             "--replication-factor", "-r", "N", "Replicas of each partition; default: 3, or the number of nodes if there are fewer.", 1,
                 int.MaxValue);
         Option<string[]> config = Options.Repeatable("--config", "-c", "KEY=VALUE", "Configuration, such as retention.ms=86400000.");
-        Option<bool> ifNotExists = Options.Switch("--if-not-exists", null, "Do not fail if the topic exists; leave it as it is.");
+        Option<bool> ifNotExists = Options.Switch("--if-not-exists", null, "Leave a topic that exists as it is, and warn if it differs.");
         Option<bool> dryRun = new ChangeConfirmation().DryRun;
         return new CliCommand("create", "Create a topic.")
         {
@@ -71,6 +71,8 @@ internal static class TopicCommands
                 {
                     TopicDescription existing = await ExistingAsync(client, topic, e, ct);
                     context.ReportResult(TopicRecords.Details(existing), $"topic {topic} exists, with {DescribeLayout(existing)}");
+                    WarnOfDifferences(
+                        context, existing, context.Arguments.GetValue(partitions), context.Arguments.GetValue(replicas), pairs);
                     return ExitCode.Ok;
                 }
 
@@ -83,6 +85,20 @@ internal static class TopicCommands
                 return ExitCode.Ok;
             },
         };
+    }
+
+    private static void WarnOfDifferences(
+        CommandContext context, TopicDescription topic, long? partitions, long? replicas, Dictionary<string, string> config)
+    {
+        if (TopicComparison.Differences(topic, partitions, replicas, config).ToArray() is [_, ..] differences)
+        {
+            context.Info($"warning: topic {topic.Name} differs, and was not changed: {string.Join("; ", differences)}");
+        }
+
+        if (config.Count > 0 && topic.Config.Count == 0)
+        {
+            context.Info($"warning: the configuration of topic {topic.Name} was not compared, without the permission to describe it");
+        }
     }
 
     /// <summary>Warns of an even replication factor, or reports that the broker raised the requested one.</summary>

@@ -142,7 +142,8 @@ internal static class TopicDeleteCommands
         };
     }
 
-    private static string Contents(TopicDescription topic)
+    /// <summary>Describes what is deleted with a topic.</summary>
+    public static string Contents(TopicDescription topic)
     {
         long records = topic.Partitions.Sum(p => p.Records);
         long archived = topic.Partitions.Sum(p => p.ArchivedBytes);

@@ -11,30 +11,8 @@ internal static class OffsetFile
     /// <summary>Reads a file; <c>-</c> is stdin.</summary>
     /// <exception cref="CliException">It cannot be read, or a line is malformed.</exception>
     public static async Task<Dictionary<TopicPartition, long>> ReadAsync(
-        CommandContext context, string path, string group, CancellationToken ct)
-    {
-        string text;
-        try
-        {
-            using var content = new MemoryStream();
-            await using (Stream input = path == "-" ? context.Host.Stdin : File.OpenRead(path))
-            {
-                await input.CopyToAsync(content, ct);
-            }
-
-            text = SavedText.Decode(content.ToArray());
-        }
-        catch (FormatException e)
-        {
-            throw Malformed($"{path} {e.Message}");
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw new CliException(ExitCode.NotFound, $"--to-file: {e.Message}");
-        }
-
-        return Parse(text, group);
-    }
+        CommandContext context, string path, string group, CancellationToken ct) =>
+        Parse(await SavedFile.ReadAsync(context, path, "--to-file: ", ct), group);
 
     /// <summary>Reads the text of a file. Of a file with several groups, it takes the rows of <paramref name="group"/>.</summary>
     /// <exception cref="CliException">A line is malformed, or a partition is repeated.</exception>

@@ -65,6 +65,9 @@ public enum ExitCode
     /// <summary>A check found something that does not work.</summary>
     CheckCritical = 11,
 
+    /// <summary>A check found that the cluster differs from its file.</summary>
+    Drift = 12,
+
     /// <summary>Interrupted from the keyboard.</summary>
     Interrupted = 130,
 }

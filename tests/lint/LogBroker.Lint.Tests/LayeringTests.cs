@@ -47,7 +47,8 @@ public sealed class LayeringTests
         ["LogBroker.Client.Extensions"] = ["LogBroker.Client"],
         ["LogBroker.Client.ConfluentSerdes"] = ["LogBroker.Client"],
         ["LogBroker.Aspire.Hosting"] = [],
-        // Archive for `storage recover`, which reads the metadata log offline, and lists the archive's store.
+        // Archive for `storage recover`, which reads the metadata log offline, and lists the archive's store. Through it,
+        // `cluster apply` checks a file with the metadata's own tables of keys.
         ["LogBroker.Cli"] =
         [
             "LogBroker.Client", "LogBroker.Inspection", "LogBroker.Mirror", "LogBroker.Archive", "LogBroker.Storage", "LogBroker.Protocol",

@@ -1,0 +1,65 @@
+using LogBroker.Client;
+using LogBroker.Protocol;
+using TopicConfigKeys = LogBroker.Metadata.TopicConfigKeys;
+
+namespace LogBroker.Cli;
+
+/// <summary>Plans the deletion of the topics that are pruned.</summary>
+internal sealed class TopicPruning(LogBrokerClient client, TopicSurvey survey, ClusterPlan plan, PruneScope prune)
+{
+    /// <param name="file">The file, which has the section <c>topics</c>.</param>
+    /// <param name="current">The cluster's topics.</param>
+    /// <param name="ct">Ends the wait.</param>
+    public async Task PlanAsync(ClusterFile file, IEnumerable<TopicDescription> current, CancellationToken ct)
+    {
+        TopicDescription[] unlisted = [.. current.Where(t => prune.Has(t.Name)).ExceptBy(file.Topics!.Select(t => t.Name), t => t.Name)];
+        if (unlisted.Length == 0)
+        {
+            return;
+        }
+
+        List<QueueDefinition> queues = await client.Queues.ListAsync(ct).ToListAsync(ct);
+        HashSet<string?> deadLetterTopics =
+            [.. queues.Select(queue => queue.DeadLetterTopic), .. (file.Queues ?? []).Select(QueuePlanner.DeadLetterTopicOfNew)];
+        ILookup<string, string> readers = queues
+            .SelectMany(queue => queue.Topics, (queue, topic) => (queue, topic)).ToLookup(each => each.topic, each => each.queue.Name);
+        foreach (TopicDescription topic in unlisted)
+        {
+            bool hadDeadLetters = TopicComparison.OwnConfig(topic).GetValueOrDefault(TopicConfigKeys.DeadLetters) == "true";
+            if (hadDeadLetters || deadLetterTopics.Contains(topic.Name))
+            {
+                plan.AddNote($"topic {topic.Name} is not pruned, because it is a dead-letter topic");
+            }
+            else if (topic.Mirror is not null)
+            {
+                plan.AddNote($"topic {topic.Name} is not pruned, because it is a mirror topic");
+            }
+            else if (file.Queues?.FirstOrDefault(queue => queue.Topics.Contains(topic.Name)) is { } reader)
+            {
+                plan.Problems.Add(
+                    reader.Line,
+                    $"queue {reader.Name} reads topic {topic.Name}, which --prune would delete; add it to topics",
+                    ExitCode.Conflict);
+            }
+            else
+            {
+                PlanDeletion(topic, readers[topic.Name]);
+            }
+        }
+    }
+
+    /// <summary>Deletes by id, so that a topic that is created again in the meantime stays.</summary>
+    private void PlanDeletion(TopicDescription topic, IEnumerable<string> queues)
+    {
+        var change = new PlannedChange(ChangeAction.Delete, "topic", topic.Name);
+        plan.Add(new PlanStep(PlanStage.DeleteTopics, [change], ct => client.Topics.DeleteAsync(topic.Name, topic.TopicId, false, ct))
+        {
+            Validate = async ct =>
+            {
+                await client.Topics.DeleteAsync(topic.Name, topic.TopicId, validateOnly: true, ct);
+                plan.AddLosses(TopicDeleteCommands.Contents(await survey.GetAsync(topic.Name, ct)));
+                plan.AddLosses(queues.Select(queue => $"queue {queue}: the jobs in topic {topic.Name} that it has not finished"));
+            },
+        });
+    }
+}
