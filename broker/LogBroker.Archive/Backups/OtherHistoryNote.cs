@@ -10,10 +10,7 @@ internal sealed class OtherHistoryNote(ClusterStore store, string prefix, Backup
 {
     private readonly string _key = prefix + ArchiveKeys.OtherHistoryName;
 
-    public bool IsInStore => IsIn(backup);
-
-    public static bool IsIn(Backup backup) =>
-        backup.Objects.Any(stored => stored.Key.EndsWith("/" + ArchiveKeys.OtherHistoryName, StringComparison.Ordinal));
+    public bool IsInStore => backup.HasOtherHistoryNote;
 
     /// <summary>The node notes it first, because the store may refuse the object for a long time.</summary>
     public async Task Write(string mismatch)

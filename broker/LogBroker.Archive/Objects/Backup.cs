@@ -16,6 +16,10 @@ internal sealed record Backup(long Id, ObjectChain Chain, IReadOnlyList<StoredOb
     /// </summary>
     public ObjectChain? Complete { get; private init; }
 
+    /// <summary>True if a leader has noted that it is of another history than the log (A7).</summary>
+    public bool HasOtherHistoryNote =>
+        Objects.Any(stored => stored.Key.EndsWith("/" + ArchiveKeys.OtherHistoryName, StringComparison.Ordinal));
+
     /// <summary>Lists a partition's backups, oldest first.</summary>
     public static async Task<List<Backup>> List(IObjectListing store, ArchiveKeys keys, PartitionId partition)
     {
@@ -34,7 +38,7 @@ internal sealed record Backup(long Id, ObjectChain Chain, IReadOnlyList<StoredOb
 
     /// <summary>Returns the newest complete backup, if any, and a sentence if a missing object makes it older than it was.</summary>
     public static async Task<(Backup? Newest, string? Loss)> FindNewest(
-        ClusterStore store, ArchiveKeys keys, PartitionId partition, string name)
+        IObjectListing store, ArchiveKeys keys, PartitionId partition, string name)
     {
         List<Backup> all = await List(store, keys, partition);
         Backup? newest = all.FindLast(backup => backup.Complete is not null);

@@ -18,7 +18,7 @@ internal sealed class MetadataBackup(LocalNode self, ClusterStore store)
     {
         // A backup of another history stays as it is until an operator sets it aside, and the disks would fill meanwhile.
         Backup? newest = await Newest();
-        return newest is null || (newest.Complete!.End < offset && !OtherHistoryNote.IsIn(newest));
+        return newest is null || (newest.Complete!.End < offset && !newest.HasOtherHistoryNote);
     }
 
     private Task<Backup?> Newest()
