@@ -14,6 +14,10 @@ internal sealed class AccessPlanner(LogBrokerClient client, ClusterPlan plan, Pr
         ILookup<AccessPermission, AccessRule> added = wanted.Except(current).ToLookup(rule => rule.Permission);
         AddRuleStep(PlanStage.AddDenies, ChangeAction.Create, [.. added[AccessPermission.Deny]], client.Access.CreateRulesAsync);
         AddRuleStep(PlanStage.AddAllows, ChangeAction.Create, [.. added[AccessPermission.Allow]], client.Access.CreateRulesAsync);
+        foreach (string warning in added.SelectMany(rules => rules).Select(PrincipalNames.WarningOf).OfType<string>().Distinct())
+        {
+            plan.AddNote(warning);
+        }
 
         // In one step, with the DENYs last: the caller may be removing its own permission to do that.
         AccessRule[] removed = [.. current.Except(wanted).Where(IsPruned).OrderBy(rule => rule.Permission == AccessPermission.Deny)];

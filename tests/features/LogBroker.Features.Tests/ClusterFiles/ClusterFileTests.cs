@@ -23,7 +23,8 @@ public sealed class ClusterFileTests : IDisposable
             "queue create yes --topic no --topic 007 --order none --attempts 9 --filter value.city:\"Köln\"",
             "queue create drops --topic 1e3 -c errors.deadletterqueue.topic.name=", "topic alter no.dead --unset retention.ms --yes",
             "acl allow shop --producer --topic shop. --prefix", "acl deny * --operation delete --topic * --host ::1",
-            "acl allow Group:x --operation describe --cluster", "acl allow off --operation read --group 12:30",
+            "acl allow Group:x --operation describe --cluster", "acl allow User:Group:x --operation alter --cluster",
+            "acl allow off --operation read --group 12:30",
             "quota set user=true client-id=* producer_byte_rate=1MiB", "quota set ip=* connection_creation_rate=2.5",
             "limit set n partitions=1 bytes=5GiB", "limit set * min-replicas=3 allow-memory=false",
         ];
@@ -45,7 +46,7 @@ public sealed class ClusterFileTests : IDisposable
         (await empty.Apply(file)).MustSucceed();
         Assert.Equal(file, await empty.Export());
         Assert.Equal("nothing to change\n", (await empty.Apply(file, "--prune *")).MustSucceed().Error);
-        Assert.Contains(await empty.Client.Access.ListRulesAsync(), rule => rule.Principal == "User:Group:x");
+        Assert.Equal(await source.Client.Access.ListRulesAsync(), await empty.Client.Access.ListRulesAsync());
     }
 
     [Fact]
@@ -109,6 +110,17 @@ public sealed class ClusterFileTests : IDisposable
         Assert.Contains(message, run.Error, StringComparison.Ordinal);
         Assert.Equal(exitCode, run.ExitCode);
         Assert.Equal(before, await target.Export());
+    }
+
+    [Fact]
+    public async Task A_refused_DENY_stops_the_plan_before_any_other_step()
+    {
+        await using Target target = await Target.StartAsync();
+        CliRun run = await target.Apply("topics: {t: }\nacls: [{principal: 'Group:guests', deny: all, resource: topic, name: t}]");
+        Assert.Equal(2, run.ExitCode);
+        Assert.Contains("passwords and certificates have no groups", run.Error, StringComparison.Ordinal);
+        Assert.Contains("Auth:TokenGroupsClaim", run.Error, StringComparison.Ordinal);
+        Assert.Empty(await target.Topics());
     }
 
     [Fact]
