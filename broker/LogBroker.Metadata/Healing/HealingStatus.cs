@@ -66,7 +66,8 @@ public sealed record HealingStatus(NodeId Node, HealingPhase Phase, string Text)
     {
         int moving = held[HealingState.Moving].Count();
         int left = moving + held[HealingState.Queued].Count();
-        List<string> parts = left == 0 ? [] : [$"healing has {Partitions(left)} left to move, and is moving {moving}"];
+        string now = moving == 0 ? "" : $", and is moving {moving}";
+        List<string> parts = left == 0 ? [] : [$"healing has {Partitions(left)} left to move{now}"];
         foreach (IGrouping<HealingState, PartitionInfo> same in held.OrderBy(group => group.Key))
         {
             string? why = same.Key switch
