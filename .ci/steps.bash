@@ -66,6 +66,7 @@ add mirror full "a Kafka is moved through kill -9"
 add registry full "schema registry clients and enforced schemas through kill -9"
 add guides full "the guides to filters and HTTP, on three nodes through kill -9"
 add three-machines full "three-machines.md, typed into network namespaces with the Debian package"
+add teams full "teams.md, typed into network namespaces; groups of tokens through every node, with Kafka's Java client"
 add monitoring full "the dashboard and the alerts, by Prometheus' own tool"
 # This one comes last, and runs alone too: on a machine that another step overloads, leaders do change.
 add steady-load full "three machines under load: Prometheus' alerts, every gauge that they use, and a rolling restart"
@@ -87,7 +88,7 @@ step_tools() {
   if is_selected wine && ! command -v wine > /dev/null; then
     missing+=(wine wine64)
   fi
-  if is_selected three-machines || is_selected steady-load; then
+  if is_selected three-machines || is_selected steady-load || is_selected teams; then
     for need in nft:nftables jq:jq openssl:openssl; do
       PATH=$PATH:/usr/sbin command -v "${need%:*}" > /dev/null || missing+=("${need#*:}")
     done
@@ -181,6 +182,8 @@ build_packages() {
 step_packages() { build_packages && LOGBROKER_TEST_EFFORT=3 run_built_tests tests/integration/LogBroker.Packaging.Tests; }
 
 step_wine() { build_packages && run_script tests/integration/wine/run.sh "$LOGBROKER_PACKAGES"; }
+
+step_teams() { run_script tests/integration/security/teams.sh; }
 
 step_three_machines() { build_packages && run_script tests/integration/three-machines/run.sh "$LOGBROKER_PACKAGES"; }
 
