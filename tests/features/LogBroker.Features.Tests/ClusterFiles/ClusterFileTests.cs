@@ -19,7 +19,8 @@ public sealed class ClusterFileTests : IDisposable
         string[] commands =
         [
             "topic create no -p 2 -r 1", "topic create 007 -c cleanup.policy=compact,delete -c retention.ms=1d",
-            "topic create null -c cleanup.policy= -c durability=memory", "topic create 1e3", "cluster config set segment.ms=7d --yes",
+            "topic create null -c cleanup.policy= -c durability=memory", "topic create 1e3",
+            "cluster config set segment.ms=7d node.replace.after.ms=1h --yes",
             "queue create yes --topic no --topic 007 --order none --attempts 9 --filter value.city:\"Köln\"",
             "queue create drops --topic 1e3 -c errors.deadletterqueue.topic.name=", "topic alter no.dead --unset retention.ms --yes",
             "acl allow shop --producer --topic shop. --prefix", "acl deny * --operation delete --topic * --host ::1",
