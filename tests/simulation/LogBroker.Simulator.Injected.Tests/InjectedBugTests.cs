@@ -40,7 +40,7 @@ public sealed class InjectedBugTests
         { 105, "tables", 3, 516 },
         { 106, "tables", 1, 20 },
         { 107, "tables", 3, 10 },
-        { 108, "tables", 13, 117 },
+        { 108, "tables", 12, 117 },
         { 109, "groups", 1, 20 },
         { 110, "any", 2, 20 },
         { 111, "memory", 36, 135 },
@@ -61,7 +61,7 @@ public sealed class InjectedBugTests
         { 40, "membership", 1, 40 },
         { 42, "membership", 1, 40 },
         { 43, "membership", 1, 40 },
-        { 45, "membership", 17, 40 },
+        { 45, "membership", 24, 40 },
         { 47, "membership", 6, 138 },
         { 161, "recovery", 1, 20 },
         { 162, "recovery", 1, 20 },
@@ -97,15 +97,15 @@ public sealed class InjectedBugTests
     /// <summary>These bugs need several features or events at once. Each must violate the expected invariant.</summary>
     [Theory]
     [InlineData(501, 91, "AckedIsKept")]
-    [InlineData(502, 91, "StoredStaysReadable")]
+    [InlineData(502, 34, "StoredStaysReadable")]
     [InlineData(503, 126, "StoredStaysReadable")]
     [InlineData(504, 21, "EndsByTimeout")]
     [InlineData(505, 30, "FullDiskGetsRoom")]
     [InlineData(701, 19, "Converges")]
-    [InlineData(801, 21, "SnapshotIsReplay")]
+    [InlineData(801, 2, "SnapshotIsReplay")]
     [InlineData(901, 31, "LastCopyIsKept")]
     [InlineData(902, 4, "LastCopyIsKept")]
-    [InlineData(907, 31, "NoWrongByte")]
+    [InlineData(907, 6, "NoWrongByte")]
     [Guarantee("An accident on one node deletes nothing")]
     public void ASeedOfTheDefaultMixFindsTheBug(int script, int first, string invariant)
     {
