@@ -245,22 +245,14 @@ internal sealed class PartitionOpener(
     /// <summary>Returns the partitions that had none.</summary>
     private HashSet<PartitionId> CreateDirectories(List<PartitionInfo> partitions)
     {
-        var created = new HashSet<PartitionId>();
-        foreach (IGrouping<TopicId, PartitionInfo> ofTopic in partitions.Where(IsHostedHere).GroupBy(p => p.Topic.Id))
+        try
         {
-            string topic = ofTopic.First().Topic.Name;
-            try
-            {
-                int[] indexes = directory.CreatePartitions(topic, ofTopic.Key, ofTopic.Select(p => p.Index));
-                created.UnionWith(indexes.Select(index => new PartitionId(ofTopic.Key, index)));
-            }
-            catch (DiskFailedException e)
-            {
-                env.Logs.Fatal.Fail($"creation of the directories of topic {topic}", e);
-                throw;
-            }
+            return [.. directory.CreatePartitions([.. partitions.Where(IsHostedHere).Select(p => (p.Topic.Name, p.Id))])];
         }
-
-        return created;
+        catch (DiskFailedException e)
+        {
+            env.Logs.Fatal.Fail("creation of the directories of new partitions", e);
+            throw;
+        }
     }
 }

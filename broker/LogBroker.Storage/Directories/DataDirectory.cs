@@ -292,12 +292,12 @@ public sealed partial class DataDirectory : IDisposable
     /// <exception cref="DiskException">A file operation failed; a full disk leaves nothing that matters.</exception>
     public string CreatePartition(string topic, TopicId id, int partition)
     {
-        _topics.Create(topic, id, [partition]);
+        _topics.Create([(topic, new PartitionId(id, partition))]);
         return _topics.PathOf(topic, id, partition);
     }
 
-    /// <summary>As <see cref="CreatePartition"/>, with the same syncs for all of them. Returns those that were not there.</summary>
-    public int[] CreatePartitions(string topic, TopicId id, IEnumerable<int> partitions) => _topics.Create(topic, id, partitions);
+    /// <summary>As <see cref="CreatePartition"/>, with shared syncs. Returns those that were not there.</summary>
+    public PartitionId[] CreatePartitions(IReadOnlyList<(string Topic, PartitionId Id)> partitions) => _topics.Create(partitions);
 
     /// <summary>
     /// Removes a topic whose deletion is committed: its state, then its name, then its files. All its logs must be closed. Durable when it

@@ -23,28 +23,30 @@ internal sealed class TopicDirectories(IDisk disk, string root)
     public string PathOf(string topic, TopicId id, int partition) =>
         string.Create(CultureInfo.InvariantCulture, $"{PathOf(topic, id)}/{partition}");
 
-    /// <summary>Creates those that are missing, and returns them. They share two syncs; after a failure the next call syncs.</summary>
-    public int[] Create(string topic, TopicId id, IEnumerable<int> partitions)
+    /// <summary>
+    /// Creates those that are missing, and returns them. The syncs come last, so a journaling file system commits them together. After a
+    /// failure the next call syncs.
+    /// </summary>
+    public PartitionId[] Create(IReadOnlyList<(string Topic, PartitionId Id)> partitions)
     {
         lock (_gate)
         {
-            int[] missing = [.. partitions.Where(partition => !disk.DirectoryExists(PathOf(topic, id, partition)))];
-            if (missing.Length == 0 && !_unsynced.Contains(id))
+            (string Topic, PartitionId Id)[] missing =
+                [.. partitions.Where(each => !disk.DirectoryExists(PathOf(each.Topic, each.Id.Topic, each.Id.Index)))];
+            _unsynced.UnionWith(missing.Select(each => each.Id.Topic));
+            (string Name, TopicId Id)[] topics =
+                [.. partitions.Where(each => _unsynced.Contains(each.Id.Topic)).Select(each => (each.Topic, each.Id.Topic)).Distinct()];
+            if (topics.Length == 0)
             {
-                return missing;
+                return [];
             }
 
-            _unsynced.Add(id);
-            disk.CreateDirectory(PathOf(topic, id));
-            foreach (int partition in missing)
-            {
-                disk.CreateDirectory(PathOf(topic, id, partition));
-            }
-
-            disk.SyncDirectory(PathOf(topic, id));
+            Array.ForEach(topics, topic => disk.CreateDirectory(PathOf(topic.Name, topic.Id)));
+            Array.ForEach(missing, each => disk.CreateDirectory(PathOf(each.Topic, each.Id.Topic, each.Id.Index)));
+            Array.ForEach(topics, topic => disk.SyncDirectory(PathOf(topic.Name, topic.Id)));
             disk.SyncDirectory(root);
-            _unsynced.Remove(id);
-            return missing;
+            _unsynced.ExceptWith(topics.Select(topic => topic.Id));
+            return Array.ConvertAll(missing, each => each.Id);
         }
     }
 
