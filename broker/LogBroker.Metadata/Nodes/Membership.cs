@@ -145,7 +145,7 @@ internal sealed class Membership(
             settings.Rack,
             NodeRecord.Describe(settings.Version, self.Settings.KafkaAddress(), settings.SupportedFeatures)
                 + self.Settings.Listeners().Words);
-        record = record.WithSettingDigests(settings.SettingDigests, settings.RequiresSettingDigests);
+        record = record.WithSettingDigests(settings.SettingDigests).WithGroupsClaimDigest(settings.GroupsClaimDigest);
         if (cluster.Nodes.Contains(record) && !defaults.IsReportDue)
         {
             return;
@@ -156,7 +156,7 @@ internal sealed class Membership(
         {
             threads.Start(() => Register(registration));
         }
-        else
+        else if (Array.Find(cluster.Nodes, node => node.Node == controllerNode)?.Accepts(record) != false)
         {
             peers.Send(controllerNode, registration);
         }

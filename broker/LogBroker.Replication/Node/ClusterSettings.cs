@@ -52,8 +52,8 @@ public sealed record ClusterSettings
     /// <summary>See <see cref="NodeRecord.SettingDigests"/>.</summary>
     public IReadOnlyList<string> SettingDigests { get; init; } = [];
 
-    /// <summary>True if more than a warning depends on <see cref="SettingDigests"/>, so that they are always registered.</summary>
-    public bool RequiresSettingDigests { get; init; }
+    /// <summary>See <see cref="NodeRecord.GroupsClaimDigest"/>.</summary>
+    public string GroupsClaimDigest { get; init; } = "";
 
     /// <summary>The features this node supports and advertises; only tests set them, to simulate other versions.</summary>
     public IReadOnlyList<ClusterFeature> SupportedFeatures { get; init; } = ClusterFeature.All;

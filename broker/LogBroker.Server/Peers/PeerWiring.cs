@@ -40,7 +40,7 @@ internal static class PeerWiring
             Rack = options.Config.Text(ConfigTable.NodeRack),
             Version = ServerVersion.Text,
             SettingDigests = SharedSettings.DigestsOf(options),
-            RequiresSettingDigests = options.Config.Text(SecurityKeys.TokenGroupsClaim).Length > 0,
+            GroupsClaimDigest = SharedSettings.DigestOfGroupsClaim(options.Security.GroupsClaim),
         };
 
     /// <summary>Creates the transport and binds its port, or returns the bind error. Both are null for a single node.</summary>

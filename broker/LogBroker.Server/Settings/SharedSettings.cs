@@ -17,7 +17,7 @@ internal static class SharedSettings
 {
     private const int DigestBytes = 3;
 
-    /// <summary>A digest is identified by its position, so new settings go to the end, and a value's text never changes.</summary>
+    /// <summary>A digest is identified by its position, and a value's text never changes. 0.6.0 uses the next four positions.</summary>
     private static readonly (string Name, Func<BrokerOptions, string> ValueOf)[] All =
     [
         (ArchiveConfigKeys.Url.Name, options => options.Archive.Url),
@@ -29,38 +29,37 @@ internal static class SharedSettings
         (ConsoleKeys.SampleInterval.Name, options => $"{options.Config.Number(ConsoleKeys.SampleInterval)}"),
         (ListenerKeys.Grpc.Name, options => ListenerNames(options, ListenerKind.Grpc)),
         (ListenerKeys.Kafka.Name, options => ListenerNames(options, ListenerKind.Kafka)),
-        (SecurityKeys.TokenGroupsClaim.Name, options => options.Config.Text(SecurityKeys.TokenGroupsClaim)),
     ];
 
-    public static IEnumerable<string> Names => All.Select(setting => setting.Name);
+    public static IEnumerable<string> Names => All.Select(setting => setting.Name).Append(SecurityKeys.TokenGroupsClaim.Name);
 
     public static string[] DigestsOf(BrokerOptions options) => Array.ConvertAll(All, setting => Digest(setting.ValueOf(options)));
 
+    /// <summary>See <see cref="NodeRecord.GroupsClaimDigest"/>.</summary>
+    public static string DigestOfGroupsClaim(string claim) => claim.Length == 0 ? "" : Digest(claim);
+
     /// <summary>One sentence for each setting that differs. Nodes of versions that register no digest of it are left out.</summary>
-    public static IEnumerable<string> Differences(IReadOnlyList<NodeRecord> members)
-    {
-        for (int at = 0; at < All.Length; at++)
-        {
-            string[] groups =
-            [
-                .. members.Where(member => member.SettingDigests.Count > at)
-                    .OrderBy(member => member.Node.Value)
-                    .GroupBy(member => member.SettingDigests[at], member => member.Node.Value)
-                    .Select(nodes => $"{(nodes.Count() == 1 ? "node" : "nodes")} {string.Join(", ", nodes)}"),
-            ];
-            if (groups.Length > 1)
-            {
-                yield return $"{All[at].Name} must be the same on every node, but has one value on {string.Join(", another on ", groups)}";
-            }
-        }
-    }
+    public static IEnumerable<string> Differences(IReadOnlyList<NodeRecord> members) => All
+        .Select((setting, at) => Difference(setting.Name, members, member => member.SettingDigests.ElementAtOrDefault(at)))
+        .Append(Difference(SecurityKeys.TokenGroupsClaim.Name, members, member => member.GroupsClaimDigest))
+        .OfType<string>();
 
     /// <summary>The first other member that has not registered this claim for the groups of tokens, or null.</summary>
-    public static NodeId? FindPeerWithoutGroupsClaim(ClusterDescription cluster, string claim)
+    public static NodeId? FindPeerWithoutGroupsClaim(ClusterDescription cluster, string claim) => cluster.Nodes
+        .FirstOrDefault(node => node.Node != cluster.Self && node.Registered?.GroupsClaimDigest != DigestOfGroupsClaim(claim))?.Node;
+
+    private static string? Difference(string setting, IReadOnlyList<NodeRecord> members, Func<NodeRecord, string?> digestOf)
     {
-        int at = Array.FindIndex(All, setting => setting.Name == SecurityKeys.TokenGroupsClaim.Name);
-        return cluster.Nodes.Where(node => node.Node != cluster.Self)
-            .FirstOrDefault(node => node.Registered?.SettingDigests.ElementAtOrDefault(at) != Digest(claim))?.Node;
+        string[] groups =
+        [
+            .. members.Where(member => digestOf(member) is not null)
+                .OrderBy(member => member.Node.Value)
+                .GroupBy(digestOf, member => member.Node.Value)
+                .Select(nodes => $"{(nodes.Count() == 1 ? "node" : "nodes")} {string.Join(", ", nodes)}"),
+        ];
+        return groups.Length > 1
+            ? $"{setting} must be the same on every node, but has one value on {string.Join(", another on ", groups)}"
+            : null;
     }
 
     private static string ListenerNames(BrokerOptions options, ListenerKind kind) =>

@@ -47,19 +47,41 @@ public sealed partial class SharedSettingTests : IDisposable
     public void A_differing_setting_is_reported_and_the_command_for_a_new_node_copies_it(string key, string common, string flags)
     {
         BrokerOptions member = OptionsOf($"{First} {common} {flags}");
-        NodeConfigEntry[] config =
-            [.. member.Config.Values.Select(v => new NodeConfigEntry(v.Key.Name, v.Text, ConfigText.Origin(v.Origin), "", ""))];
-        string printed = string.Join(' ', NodeStartCommandLine.FlagsOf(config, 2, "127.0.0.1:17072"));
         NodeRecord[] nodes =
         [
             Registration(1, member),
-            Registration(2, OptionsOf($"--node-id 2 --join 127.0.0.1:17071 {printed}")),
+            Registration(2, OptionsOfNewNode(member)),
             Registration(3, OptionsOf($"--node-id 3 --join 127.0.0.1:17071 {common}")),
             Registration(4, member) with { About = "1.0.0" },
         ];
         Assert.Equal(
             $"{key} must be the same on every node, but has one value on nodes 1, 2, another on node 3",
             Assert.Single(SharedSettings.Differences(nodes)));
+    }
+
+    [Fact]
+    public void A_claim_for_groups_differs_only_once_it_is_set_and_the_command_for_a_new_node_copies_it()
+    {
+        NodeRecord plain = Registration(1, OptionsOf(First));
+        NodeRecord released = plain with { Node = new NodeId(2), About = plain.About + ",four,more,from,0.6.0" };
+        Assert.Empty(SharedSettings.Differences([plain, released]));
+
+        BrokerOptions member = OptionsOf($"{First} --auth:tokenissuer https://login.example.com --auth:tokengroupsclaim groups");
+        Assert.Equal(
+            "Auth:TokenGroupsClaim must be the same on every node, but has one value on node 1, another on node 2",
+            Assert.Single(SharedSettings.Differences([Registration(1, member), released])));
+        Assert.Empty(SharedSettings.Differences([Registration(1, member), Registration(2, OptionsOfNewNode(member))]));
+    }
+
+    [Fact]
+    public void A_registration_with_long_addresses_waits_for_a_controller_that_takes_it()
+    {
+        static NodeRecord Of(string host, IEnumerable<ClusterFeature> features) =>
+            new(new NodeId(1), default, "", "", "", NodeRecord.Describe("1.0.0", host + ":9092", features));
+
+        NodeRecord released = Of(new string('h', 170), ClusterFeature.Baseline), upgraded = Of(new string('h', 170), ClusterFeature.All);
+        Assert.Equal((true, false, true), (released.Accepts(released), released.Accepts(upgraded), upgraded.Accepts(upgraded)));
+        Assert.True(released.Accepts(Of("logbroker-0.logbroker-headless.production.svc.cluster.local", ClusterFeature.All)));
     }
 
     [Fact]
@@ -99,8 +121,17 @@ public sealed partial class SharedSettingTests : IDisposable
         return options!;
     }
 
+    private BrokerOptions OptionsOfNewNode(BrokerOptions member)
+    {
+        NodeConfigEntry[] config =
+            [.. member.Config.Values.Select(v => new NodeConfigEntry(v.Key.Name, v.Text, ConfigText.Origin(v.Origin), "", ""))];
+        string printed = string.Join(' ', NodeStartCommandLine.FlagsOf(config, 2, "127.0.0.1:17072"));
+        return OptionsOf($"--node-id 2 --join 127.0.0.1:17071 {printed}");
+    }
+
     private static NodeRecord Registration(int node, BrokerOptions options) =>
-        new NodeRecord(new NodeId(node), default, "", "", "", "1.0.0").WithSettingDigests(SharedSettings.DigestsOf(options));
+        new NodeRecord(new NodeId(node), default, "", "", "", "1.0.0").WithSettingDigests(SharedSettings.DigestsOf(options))
+            .WithGroupsClaimDigest(SharedSettings.DigestOfGroupsClaim(options.Security.GroupsClaim));
 
     [GeneratedRegex(@"same (\w+ )?on (every node|all nodes)")]
     private static partial Regex SameEverywhere();
