@@ -44,6 +44,18 @@ internal static class AclRules
     /// <summary>A principal as it is typed: without <c>User:</c>, unless the rest would then mean another one.</summary>
     public static string NameOf(string principal) => PrincipalOf(UserOf(principal)) == principal ? UserOf(principal) : principal;
 
+    /// <summary>The filter that matches only this rule.</summary>
+    public static AccessRuleFilter FilterOf(AccessRule rule) => new()
+    {
+        Principal = rule.Principal,
+        Operation = rule.Operation,
+        Resource = rule.Resource,
+        Name = rule.Name,
+        Pattern = rule.Pattern,
+        Host = rule.Host,
+        Permission = rule.Permission,
+    };
+
     /// <summary>A rule like <c>allow User:shop: read on topic orders</c>.</summary>
     public static string TextOf(AccessRule rule)
     {

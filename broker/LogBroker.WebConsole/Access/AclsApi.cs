@@ -30,7 +30,7 @@ internal static class AclsApi
     {
         Change change = await ReadAsync(call);
         AccessRule[] added = [.. change.Add.Select(Checked)];
-        AccessRuleFilter[] deleted = [.. change.Delete.Except(added).Select(FilterOf)];
+        AccessRuleFilter[] deleted = [.. change.Delete.Except(added).Select(AclRules.FilterOf)];
         if (added.Length > 0)
         {
             await call.Client.Access.CreateRulesAsync(added, call.Cancellation);
@@ -62,17 +62,6 @@ internal static class AclsApi
     }
 
     private static AccessRule Normalized(AccessRule rule) => rule with { Principal = AclRules.PrincipalOf(rule.Principal) };
-
-    private static AccessRuleFilter FilterOf(AccessRule rule) => new()
-    {
-        Principal = rule.Principal,
-        Operation = rule.Operation,
-        Resource = rule.Resource,
-        Name = rule.Name,
-        Pattern = rule.Pattern,
-        Host = rule.Host,
-        Permission = rule.Permission,
-    };
 
     private sealed record Change(AccessRule[] Add, AccessRule[] Delete);
 }

@@ -190,7 +190,7 @@ internal static class DeadLetterCommands
             string topic = context.Arguments.GetRequiredValue(Topic);
             string group = GroupCommands.CheckedGroup(context.Arguments.GetValue(Group)
                 ?? throw CliException.Usage("groups share a dead-letter topic: name one with -g GROUP", "see: logbroker group list"));
-            string dead = context.Arguments.GetValue(DeadLetterTopic) ?? topic + ".dead";
+            string dead = context.Arguments.GetValue(DeadLetterTopic) ?? topic + TopicName.DeadLettersSuffix;
             try
             {
                 await client.Topics.GetAsync(dead, ct);

@@ -235,7 +235,7 @@ public sealed record HandlerOptions
     internal string FilterWith(ConsumerOptions consumer) =>
         Check.OneFilter(Filter, consumer.GroupFilter, "the Filter of the handler and that of its consumer");
 
-    internal string DeadLetterTopicOf(string topic) => DeadLetterTopic ?? topic + ".dead";
+    internal string DeadLetterTopicOf(string topic) => DeadLetterTopic ?? topic + TopicName.DeadLettersSuffix;
 
     private void CheckDeadLetterTopics(ConsumerOptions consumer)
     {

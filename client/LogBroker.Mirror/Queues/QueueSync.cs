@@ -19,9 +19,6 @@ internal sealed record SyncedQueues(IReadOnlyList<MirrorNote> Notes, IReadOnlySe
 /// </summary>
 internal sealed class QueueSync
 {
-    /// <summary>Appended to a dead-letter topic's name, it names the topic in which the SDK stores the progress of redrives.</summary>
-    private const string RedrivesSuffix = ".replays";
-
     private readonly MirrorClusters _clusters;
     private readonly Func<TopicPartition, bool> _isMirrored;
     private readonly Func<TopicPartition, long?> _endOf;
@@ -53,7 +50,7 @@ internal sealed class QueueSync
     /// <summary>Returns when records of a topic that were fetched before the call may be imported.</summary>
     public async Task RequireAsync(string topic)
     {
-        if (topic.EndsWith(RedrivesSuffix, StringComparison.Ordinal) && (await CopyAsync()).UnknownRedrives.Contains(topic))
+        if (topic.EndsWith(TopicName.ReplaysSuffix, StringComparison.Ordinal) && (await CopyAsync()).UnknownRedrives.Contains(topic))
         {
             throw new SourceException(SourceFailure.Unavailable, $"{topic} waits until the progress of its queue can be read");
         }
@@ -80,7 +77,7 @@ internal sealed class QueueSync
         IEnumerable<SourceQueue> unknown = queues.Where(queue => queue.Error != KafkaError.None || queue.Starts.Values.Contains(null));
         return new SyncedQueues(
             [.. notes.OrderBy(note => note.Subject, StringComparer.Ordinal)],
-            unknown.Select(queue => _known[queue.Name] + RedrivesSuffix).ToHashSet());
+            unknown.Select(queue => _known[queue.Name] + TopicName.ReplaysSuffix).ToHashSet());
     }
 
     /// <summary>Waits a moment for the records that the selected topics have now. Returns the topics whose copy still lacks some.</summary>

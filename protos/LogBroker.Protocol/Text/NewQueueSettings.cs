@@ -21,7 +21,7 @@ public static class NewQueueSettings
         ["share.record.lock.duration.ms"] = "10000",
         ["share.delivery.count.limit"] = "5",
         ["share.partition.max.record.locks"] = "10000",
-        ["errors.deadletterqueue.topic.name"] = firstTopic + ".dead",
+        ["errors.deadletterqueue.topic.name"] = firstTopic + TopicName.DeadLettersSuffix,
         ["errors.deadletterqueue.copy.record.enable"] = "true",
         ["queue.order"] = "key",
         ["queue.schedule"] = "true",

@@ -7,6 +7,12 @@ public static class TopicName
     /// <summary>Begins the names of internal topics. Others may begin with it too.</summary>
     public const string InternalPrefix = "__";
 
+    /// <summary>Appended to a topic's name, it gives the default name of its dead-letter topic.</summary>
+    public const string DeadLettersSuffix = ".dead";
+
+    /// <summary>Appended to a dead-letter topic's name, it names the topic that stores the progress of replays and redrives.</summary>
+    public const string ReplaysSuffix = ".replays";
+
     /// <summary>The topic of the cluster's metadata.</summary>
     public const string ClusterMetadata = "__cluster_metadata";
 

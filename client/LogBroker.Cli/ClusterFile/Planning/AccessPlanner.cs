@@ -23,7 +23,7 @@ internal sealed class AccessPlanner(LogBrokerClient client, ClusterPlan plan, Pr
         AccessRule[] removed = [.. current.Except(wanted).Where(IsPruned).OrderBy(rule => rule.Permission == AccessPermission.Deny)];
         AddRuleStep(
             PlanStage.RemoveAcls, ChangeAction.Delete, removed,
-            (rules, ct) => client.Access.DeleteRulesMatchingAnyAsync(rules.Select(Only), ct));
+            (rules, ct) => client.Access.DeleteRulesMatchingAnyAsync(rules.Select(AclRules.FilterOf), ct));
     }
 
     public async Task PlanQuotasAsync(IReadOnlyList<FileQuota> wanted, CancellationToken ct)
@@ -40,17 +40,6 @@ internal sealed class AccessPlanner(LogBrokerClient client, ClusterPlan plan, Pr
             PlanQuota(new FileQuota(entity, new Dictionary<string, double>()), values);
         }
     }
-
-    private static AccessRuleFilter Only(AccessRule rule) => new()
-    {
-        Principal = rule.Principal,
-        Operation = rule.Operation,
-        Resource = rule.Resource,
-        Name = rule.Name,
-        Pattern = rule.Pattern,
-        Host = rule.Host,
-        Permission = rule.Permission,
-    };
 
     /// <summary>A rule or a quota that no file can have is never pruned.</summary>
     private bool IsPruned(AccessRule rule) =>

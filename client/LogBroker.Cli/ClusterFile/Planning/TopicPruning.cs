@@ -10,7 +10,7 @@ internal sealed class TopicPruning(LogBrokerClient client, TopicSurvey survey, C
     /// <param name="file">The file, which has the section <c>topics</c>.</param>
     /// <param name="current">The cluster's topics.</param>
     /// <param name="ct">Ends the wait.</param>
-    public async Task PlanAsync(ClusterFile file, IEnumerable<TopicDescription> current, CancellationToken ct)
+    public async Task PlanAsync(ClusterFile file, IReadOnlyCollection<TopicDescription> current, CancellationToken ct)
     {
         TopicDescription[] unlisted = [.. current.Where(t => prune.Has(t.Name)).ExceptBy(file.Topics!.Select(t => t.Name), t => t.Name)];
         if (unlisted.Length == 0)
@@ -21,14 +21,19 @@ internal sealed class TopicPruning(LogBrokerClient client, TopicSurvey survey, C
         List<QueueDefinition> queues = await client.Queues.ListAsync(ct).ToListAsync(ct);
         HashSet<string?> deadLetterTopics =
             [.. queues.Select(queue => queue.DeadLetterTopic), .. (file.Queues ?? []).Select(QueuePlanner.DeadLetterTopicOfNew)];
+        deadLetterTopics.UnionWith(current.Where(topic => prune.Has(topic.Name) && HasDeadLetters(topic)).Select(topic => topic.Name));
+        HashSet<string> replays = [.. deadLetterTopics.Select(name => name + TopicName.ReplaysSuffix)];
         ILookup<string, string> readers = queues
             .SelectMany(queue => queue.Topics, (queue, topic) => (queue, topic)).ToLookup(each => each.topic, each => each.queue.Name);
         foreach (TopicDescription topic in unlisted)
         {
-            bool hadDeadLetters = TopicComparison.OwnConfig(topic).GetValueOrDefault(TopicConfigKeys.DeadLetters) == "true";
-            if (hadDeadLetters || deadLetterTopics.Contains(topic.Name))
+            if (deadLetterTopics.Contains(topic.Name))
             {
                 plan.AddNote($"topic {topic.Name} is not pruned, because it is a dead-letter topic");
+            }
+            else if (replays.Contains(topic.Name))
+            {
+                plan.AddNote($"topic {topic.Name} is not pruned, because it stores which dead letters were replayed");
             }
             else if (topic.Mirror is not null)
             {
@@ -47,6 +52,10 @@ internal sealed class TopicPruning(LogBrokerClient client, TopicSurvey survey, C
             }
         }
     }
+
+    /// <summary>The broker marks the dead-letter topics of queues. Those of handlers are known only by their default name.</summary>
+    private static bool HasDeadLetters(TopicDescription topic) => topic.Name.EndsWith(TopicName.DeadLettersSuffix, StringComparison.Ordinal)
+        || TopicComparison.OwnConfig(topic).GetValueOrDefault(TopicConfigKeys.DeadLetters) == "true";
 
     /// <summary>Deletes by id, so that a topic that is created again in the meantime stays.</summary>
     private void PlanDeletion(TopicDescription topic, IEnumerable<string> queues)

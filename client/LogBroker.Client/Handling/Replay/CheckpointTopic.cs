@@ -5,7 +5,7 @@ namespace LogBroker.Client;
 /// <summary>The compacted topic beside a dead-letter topic in which replays and redrives store their progress.</summary>
 internal sealed class CheckpointTopic(LogBrokerClient client, string deadLetterTopic)
 {
-    public string Name { get; } = deadLetterTopic + ".replays";
+    public string Name { get; } = deadLetterTopic + TopicName.ReplaysSuffix;
 
     /// <summary>Reads all keys and values with the times at which they were saved, oldest first.</summary>
     public async Task<List<(string Key, string? Value, DateTimeOffset SavedAt)>> ReadAsync(CancellationToken cancellation)

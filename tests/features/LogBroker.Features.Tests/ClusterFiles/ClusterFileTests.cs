@@ -125,6 +125,19 @@ public sealed class ClusterFileTests : IDisposable
     }
 
     [Fact]
+    public async Task The_dead_letters_of_a_handler_and_the_progress_of_replays_are_not_pruned()
+    {
+        await using Target target = await Target.StartAsync();
+        (await target.Apply(
+            """
+            topics: {jobs: , failed.replays: , orders: , orders.dead: , orders.dead.replays: , games.replays: }
+            queues: {jobs: {config: {errors.deadletterqueue.topic.name: failed}}}
+            """)).MustSucceed();
+        (await target.Apply("topics:\nqueues:", "--prune * --yes")).MustSucceed();
+        Assert.Equal(["failed", "failed.replays", "orders.dead", "orders.dead.replays"], await target.Topics());
+    }
+
+    [Fact]
     public async Task Only_a_prefix_is_pruned_and_its_dead_letters_stay()
     {
         const string Before =
