@@ -21,6 +21,9 @@ internal sealed record ClusterFinding(Severity Severity, string Sentence, string
 {
     /// <summary>True for a finding that a rolling restart causes, or that does not make its next step unsafe.</summary>
     internal bool AllowsRollingRestart { get; init; }
+
+    /// <summary>True if it says what healing does about a node. The summary has it also beside a worse finding.</summary>
+    internal bool DescribesHealing { get; init; }
 }
 
 /// <summary>The health of a cluster: one sentence, and the findings it is based on. Immutable.</summary>
@@ -70,8 +73,10 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         ClusterFinding[] problems = [.. findings.Where(f => f.Severity != Severity.Note)];
         if (problems.Length > 0)
         {
-            string more = problems.Length > 1 ? $" (and {HumanSize.Counted(problems.Length - 1, "more problem")})" : "";
-            return $"{problems[0].Sentence}{more}; see: {problems[0].Command}";
+            string[] shown = [.. problems.Where((problem, i) => i == 0 || problem.DescribesHealing).Select(problem => problem.Sentence)];
+            int others = problems.Length - shown.Length;
+            string more = others > 0 ? $" (and {HumanSize.Counted(others, "more problem")})" : "";
+            return $"{string.Join("; ", shown)}{more}; see: {problems[0].Command}";
         }
 
         PartitionView[] userPartitions = [.. view.Partitions.Where(p => !p.IsInternal)];
@@ -168,7 +173,10 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
             {
                 // The sentence about a node that never started already says what to do.
                 string? next = node.Presence == NodeContact.Admitted ? null : healing?.GetValueOrDefault(node.NodeId);
-                yield return new ClusterFinding(Severity.Warning, next is null ? sentence : $"{sentence}; {next}", NodesCommand);
+                yield return new ClusterFinding(Severity.Warning, next is null ? sentence : $"{sentence}; {next}", NodesCommand)
+                {
+                    DescribesHealing = next is not null,
+                };
             }
         }
     }

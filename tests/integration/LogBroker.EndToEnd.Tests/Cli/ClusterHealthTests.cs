@@ -145,6 +145,12 @@ public sealed class ClusterHealthTests
         ClusterHealth health = Reports.HealthOf([controller, other], Reports.Unreachable(3));
 
         Assert.EndsWith("Connection refused); healing waits; see: logbroker cluster nodes", health.Summary, StringComparison.Ordinal);
+
+        ClusterPartition[] partitions = [Reports.Metadata(1), Reports.Followed("orders", 0, 0)];
+        controller = Reports.From(1, ThirdIsUnreachable, partitions) with { Status = controller.Status };
+        health = Reports.HealthOf([controller, other], Reports.Unreachable(3));
+
+        Assert.Matches("^1 partition has no leader: orders/0; node 3 .*; healing waits", health.Summary);
     }
 
     [Theory]
