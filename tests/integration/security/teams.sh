@@ -15,6 +15,7 @@ printed() {
 }
 type_section() { eval "$(printed "$1" '# on the workstation')" 2>&1 | tee typed.out; }
 shown() { grep -Eq -- "$1" typed.out || fail "the commands did not print '$1'"; }
+prints() { [[ $("${@:2}" 2>&1) == *"$1"* ]]; }
 url64() { basenc --base64url -w 0 | tr -d =; }
 
 # token USER GROUP
@@ -97,9 +98,9 @@ try_a_node_without_the_claim() {
   says 'passwords and certificates have no groups' logbroker acl deny Group:interns --operation all --topic '*'
   stop_node 3 TERM
   start_node 3 "${flags[@]}"
-  eventually "health names the setting" eval '[[ $(logbroker cluster health 2>&1) == *Auth:TokenGroupsClaim* ]]'
+  eventually "health names the setting" prints Auth:TokenGroupsClaim logbroker cluster health
   refused "a token" 'this node accepts no token' logbroker --profile shop whoami -s host3
-  eventually "a DENY is refused" eval '[[ $(logbroker acl deny Group:guests --operation all --cluster 2>&1) == *"needs the same"* ]]'
+  eventually "a DENY is refused" prints 'needs the same' logbroker acl deny Group:guests --operation all --cluster
   pass "a node without the claim refuses tokens, and the cluster refuses a group's DENY"
 }
 

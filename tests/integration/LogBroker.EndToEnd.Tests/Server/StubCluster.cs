@@ -68,7 +68,7 @@ internal sealed class StubCluster : IAsyncDisposable
 
     private static TopicDescription Topic(StubBroker broker) => new(
         "orders",
-        default,
+        new TopicId(new Guid(1, 0, 0, new byte[8])),
         3,
         new Dictionary<string, string>(),
         new Storage.TopicConfig(),
