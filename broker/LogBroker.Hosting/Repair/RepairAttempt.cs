@@ -204,8 +204,14 @@ internal sealed class RepairAttempt(
     private async Task<bool> TryTruncate(Offset offset)
     {
         Invariant.Require(offset >= _highWatermark);
-        if (await Begin(truncateAt: offset) is not { } repair || await Rewrite(repair) is not null)
+        if (await Begin(truncateAt: offset) is not { } repair)
         {
+            return false;
+        }
+
+        if (await Rewrite(repair) is { } earlier)
+        {
+            replica.Missing = earlier.Wanted; // it has no copy either, so the next attempt decides about it
             return false;
         }
 
