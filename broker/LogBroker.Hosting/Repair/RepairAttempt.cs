@@ -117,6 +117,13 @@ internal sealed class RepairAttempt(
             return _log.TryStartAt(first);
         }
 
+        // A majority of empty voters can elect a leader whose log ends before this start.
+        int emptyVoters = others.Count(other => other is { CanVote: true, IsDamaged: false, State.End: 0 });
+        if (2 * emptyVoters > partition.Nodes.Count)
+        {
+            return false;
+        }
+
         HashSet<NodeId> lacking =
             [.. others.Where(other => other.State.Start >= first.Value || other is { IsDamaged: false, State.End: 0 }).Select(o => o.Node)];
         bool areReplicasKnown = partition.IsMetadata || parts.Cluster.NotReady is null;

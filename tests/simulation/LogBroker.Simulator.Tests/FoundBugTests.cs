@@ -363,6 +363,7 @@ public sealed class FoundBugTests
     [InlineData("every-factor", 940274UL)] // one look-up at a time still kept that cache from a queue's dead letters
     [InlineData("every-factor", 933815UL)] // a compacted log that outlived its deletion was copied again, which the checker took for a loss
     [InlineData("every-factor", 950488UL)] // a truncation at damage needed an earlier batch without a copy, and was tried again for ever
+    [InlineData("every-factor", 952267UL)] // a replica stored a start after missing records that were never committed
     public void SeedsThatOnceFoundABugNowPass(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch
