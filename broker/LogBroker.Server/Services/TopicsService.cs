@@ -177,7 +177,7 @@ internal sealed class TopicsService(IBroker broker)
             Internal = TopicName.IsInternal(topic.Name),
             ReplicationFactor = topic.ReplicationFactor,
         };
-        bool isPlanned = topic.Id == default; // a look-up of its replicas would describe the whole cluster anew, in vain
+        bool isPlanned = topic.Id == default; // it has no replicas yet, and looking for them describes the whole cluster
         foreach (var partition in topic.Partitions)
         {
             var name = new TopicPartition(topic.Name, partition.Partition);
