@@ -65,6 +65,7 @@ add repairs full "restores, repairs and recoveries of a cluster with every kind 
 add mirror full "a Kafka is moved through kill -9"
 add registry full "schema registry clients and enforced schemas through kill -9"
 add guides full "the guides to filters and HTTP, on three nodes through kill -9"
+add collector full "syslog-ng with the guide's configuration delivers 100,000 lines through a stop and a kill -9"
 add three-machines full "three-machines.md, typed into network namespaces with the Debian package"
 add teams full "teams.md, typed into network namespaces; groups of tokens through every node, with Kafka's Java client"
 add monitoring full "the dashboard and the alerts, by Prometheus' own tool"
@@ -228,6 +229,8 @@ step_mirror() { run_script tests/compatibility/mirror/run.sh; }
 step_registry() { all run_script tests/compatibility/registry/{run,enforcement}.sh; }
 
 step_guides() { all run_script tests/integration/smoke/{filters,http}.sh; }
+
+step_collector() { run_script tests/integration/smoke/collector.sh; }
 
 step_monitoring() { run_script tests/integration/monitoring/run.sh; }
 

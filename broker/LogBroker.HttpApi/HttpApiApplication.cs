@@ -23,6 +23,7 @@ public sealed class HttpApiApplication(IConsoleHost host, HttpApiLimits limits, 
     private readonly CallerSessions _sessions = new(host, ClientId, time);
     private readonly RecordDecoder _decoder = new(time);
     private readonly RequestBodies _bodies = new(limits.BodyBytesMax);
+    private readonly RefusalLog _refusals = new(log, time);
     private readonly SemaphoreSlim _streams = new(limits.StreamsMax);
     private readonly CallsInFlight _inFlight = new();
 
@@ -78,13 +79,13 @@ public sealed class HttpApiApplication(IConsoleHost host, HttpApiLimits limits, 
         }
 
         Session session = use.Session;
-        using var timeout = new CancellationTokenSource(route.IsStream ? Timeout.InfiniteTimeSpan : ApiErrors.CallTimeout, time);
+        using var timeout = new CancellationTokenSource(route.IsStream ? Timeout.InfiniteTimeSpan : route.TimeLimit, time);
         CancellationToken draining = route.IsStream ? _inFlight.Draining : CancellationToken.None;
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, session.Ended, timeout.Token, draining);
         try
         {
             var call = new ApiCall(new Exchange(context), session, _decoder, time, abort.Token) { Host = host };
-            await route.Serve(new HttpCall(call, names, _bodies));
+            await route.Serve(new HttpCall(call, names, _bodies, _refusals));
         }
         catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException
             && (session.Ended.IsCancellationRequested || draining.IsCancellationRequested))

@@ -8,8 +8,11 @@ internal sealed record HttpRoute(string Method, string Path, Func<HttpCall, Task
 {
     private readonly string[] _segments = Path.Split('/');
 
-    /// <summary>True when the route has no time limit.</summary>
+    /// <summary>True when the route waits for records or jobs. It has no time limit, and ends when the node stops.</summary>
     public bool IsStream { get; init; }
+
+    /// <summary>The time limit of a route that is not a stream.</summary>
+    public TimeSpan TimeLimit { get; init; } = ApiErrors.CallTimeout;
 
     /// <summary>Returns the names in a request's path, or null if it is not this route's.</summary>
     public string[]? Match(string[] segments)
@@ -54,6 +57,11 @@ internal static class HttpRoutes
         new("POST", "/v1/topics/{topic}/records", RecordWrites.WriteJsonAsync, ["keepPartitions", .. OfWrites]),
         new("POST", "/v1/topics/{topic}/records/raw", RecordWrites.WriteRawAsync,
             ["key", "keyBase64", "header", "keepHeaders", .. OfWrites]),
+        new("POST", "/v1/topics/{topic}/records/lines", LineWrites.WriteAsync, ["keyField", "header", "keepHeaders", .. OfWrites])
+        {
+            // A large body on a slow link would fail each time that it is sent. Each call to the cluster has its own limit.
+            TimeLimit = Timeout.InfiniteTimeSpan,
+        },
         new("GET", "/v1/topics/{topic}/records", RecordReads.ReadAsync, ["from", "until", "partition", "filter", "limit", "decode"])
         {
             IsStream = true,

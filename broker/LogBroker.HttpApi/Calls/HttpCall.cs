@@ -10,7 +10,8 @@ namespace LogBroker.HttpApi;
 /// <param name="Api">The session and the query.</param>
 /// <param name="Names">The names in the path, in order.</param>
 /// <param name="Bodies">Reads the body.</param>
-internal sealed record HttpCall(ApiCall Api, string[] Names, RequestBodies Bodies)
+/// <param name="Refusals">Logs the lines that a topic has refused.</param>
+internal sealed record HttpCall(ApiCall Api, string[] Names, RequestBodies Bodies, RefusalLog Refusals)
 {
     public HttpContext Context => Api.Exchange.Context;
 

@@ -20,46 +20,91 @@ internal sealed class RequestBodies(int bytesMax)
     private readonly Dictionary<string, long> _bytesByTopic = [];
     private long _bytes;
 
-    /// <summary>Reads the whole body, and passes it to a function.</summary>
-    public async Task UseAsync(HttpContext context, string user, string topic, Func<ReadOnlyMemory<byte>, Task> use)
-    {
-        if (context.Request.Headers.ContentEncoding.ToString() is not ("" or "identity"))
-        {
-            throw Refusal(context, StatusCodes.Status415UnsupportedMediaType, "the body has a Content-Encoding; send it uncompressed");
-        }
+    /// <summary>The limit of the routes whose callers can split a request.</summary>
+    public BodyLimit Limit { get; } = new(bytesMax, "the limit of Limits:MaxHttpBodyBytes");
 
-        CheckSize(context, context.Request.ContentLength ?? 0);
+    /// <summary>Collectors drop a body that is too large, and Vector's batches have 10 MB by default.</summary>
+    public BodyLimit LinesLimit { get; } = new(4 * bytesMax, "four times Limits:MaxHttpBodyBytes");
+
+    /// <summary>Reads and decompresses the whole body of a request to a topic, and passes it to a function.</summary>
+    public async Task UseAsync(HttpCall call, BodyLimit limit, Func<ReadOnlyMemory<byte>, Task> use)
+    {
+        bool isGzip = IsGzip(call.Context);
+        CheckSize(call.Context, limit, call.Context.Request.ContentLength ?? 0);
 
         // Kestrel's own limit counts the framing of chunks too.
-        context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = 8L * bytesMax;
-        var body = new ArrayBufferWriter<byte>();
-        PipeReader input = context.Request.BodyReader;
-        try
+        call.Context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = 8L * limit.Bytes;
+        using var received = new Body(this, call, limit);
+        await ReceiveAsync(call.Context, received);
+        if (!isGzip)
         {
-            ReadResult read;
-            do
+            await use(received.Bytes);
+            return;
+        }
+
+        using var decompressed = new Body(this, call, limit);
+        Decompress(call.Context, received, decompressed);
+        received.Dispose();
+        await use(decompressed.Bytes);
+    }
+
+    private static bool IsGzip(HttpContext context)
+    {
+        string encoding = context.Request.Headers.ContentEncoding.ToString();
+        switch (encoding.ToUpperInvariant())
+        {
+            case "" or "IDENTITY":
+                return false;
+            case "GZIP" or "X-GZIP":
+                return true;
+            default:
+                context.Response.Headers.AcceptEncoding = "gzip";
+                throw Refusal(
+                    context,
+                    StatusCodes.Status415UnsupportedMediaType,
+                    $"the body has the Content-Encoding {ShownValue.Of(encoding)}; send it with gzip, or uncompressed");
+        }
+    }
+
+    private static async Task ReceiveAsync(HttpContext context, Body body)
+    {
+        PipeReader input = context.Request.BodyReader;
+        ReadResult read;
+        do
+        {
+            read = await input.ReadAsync(context.RequestAborted);
+            try
             {
-                read = await input.ReadAsync(context.RequestAborted);
-                try
+                foreach (ReadOnlyMemory<byte> part in read.Buffer)
                 {
-                    int length = (int)read.Buffer.Length;
-                    CheckSize(context, (long)body.WrittenCount + length);
-                    Reserve(user, topic, length);
-                    read.Buffer.CopyTo(body.GetSpan(length));
-                    body.Advance(length);
-                }
-                finally
-                {
-                    input.AdvanceTo(read.Buffer.End);
+                    body.Append(part.Span);
                 }
             }
-            while (!read.IsCompleted);
-
-            await use(body.WrittenMemory);
+            finally
+            {
+                input.AdvanceTo(read.Buffer.End);
+            }
         }
-        finally
+        while (!read.IsCompleted);
+    }
+
+    private static void Decompress(HttpContext context, Body received, Body decompressed)
+    {
+        if (!received.Bytes.Span.StartsWith(Gzip.Magic))
         {
-            Release(user, topic, body.WrittenCount);
+            throw Refusal(
+                context,
+                StatusCodes.Status415UnsupportedMediaType,
+                "the body is not gzip, although its Content-Encoding says so; leave that header out of an uncompressed request");
+        }
+
+        try
+        {
+            Gzip.Decompress(received.Bytes.Span, decompressed.Append);
+        }
+        catch (InvalidDataException)
+        {
+            throw new ArgumentException("the gzip data of the body is cut off, damaged, or followed by other data; check it with gzip -t");
         }
     }
 
@@ -78,14 +123,14 @@ internal sealed class RequestBodies(int bytesMax)
         }
     }
 
-    private void CheckSize(HttpContext context, long bytes)
+    private static void CheckSize(HttpContext context, BodyLimit limit, long bytes)
     {
-        if (bytes > bytesMax)
+        if (bytes > limit.Bytes)
         {
             throw Refusal(
                 context,
                 StatusCodes.Status413PayloadTooLarge,
-                $"the body has more than {bytesMax} bytes, the limit of Limits:MaxHttpBodyBytes; send fewer records in one request");
+                $"the body has more than {limit.Bytes} bytes, {limit.Source}; send fewer records in one request");
         }
     }
 
@@ -114,6 +159,29 @@ internal sealed class RequestBodies(int bytesMax)
             _bytes -= bytes;
             Subtract(_bytesByUser, user, bytes);
             Subtract(_bytesByTopic, topic, bytes);
+        }
+    }
+
+    /// <summary>Bytes that count against the limits until they are disposed of.</summary>
+    private sealed class Body(RequestBodies bodies, HttpCall call, BodyLimit limit) : IDisposable
+    {
+        private readonly string _user = call.Api.Session.User.Name;
+        private readonly string _topic = call.Names[0];
+        private ArrayBufferWriter<byte> _bytes = new();
+
+        public ReadOnlyMemory<byte> Bytes => _bytes.WrittenMemory;
+
+        public void Append(ReadOnlySpan<byte> bytes)
+        {
+            CheckSize(call.Context, limit, (long)_bytes.WrittenCount + bytes.Length);
+            bodies.Reserve(_user, _topic, bytes.Length);
+            _bytes.Write(bytes);
+        }
+
+        public void Dispose()
+        {
+            bodies.Release(_user, _topic, _bytes.WrittenCount);
+            _bytes = new();
         }
     }
 }

@@ -10,13 +10,11 @@ namespace LogBroker.HttpApi;
 /// Writes the records of a request. All are parsed and encoded before the first is sent, so bad input writes nothing. From then on nothing
 /// throws, and the response has the result of each record.
 /// </summary>
-internal sealed class RecordWrites(HttpCall call, SchemaEncoder? keys, SchemaEncoder? values)
+internal sealed class RecordWrites(HttpCall call, WriteTarget target)
 {
     private const int RecordsMax = 10_000;
 
     private readonly List<ProducerRecord> _records = [];
-    private readonly int? _partition = (int?)call.Api.Number("partition", int.MaxValue);
-    private readonly IPartitioner? _partitioner = call.Partitioner;
 
     private static ReadOnlySpan<byte> Whitespace => " \t\r\n"u8;
 
@@ -27,17 +25,9 @@ internal sealed class RecordWrites(HttpCall call, SchemaEncoder? keys, SchemaEnc
     public static Task WriteRawAsync(HttpCall call) => WriteAsync(call, static (writes, body) => writes.AddRaw(body));
 
     private static Task WriteAsync(HttpCall call, Action<RecordWrites, ReadOnlyMemory<byte>> add) =>
-        call.Bodies.UseAsync(call.Context, call.Api.Session.User.Name, call.Names[0], async body =>
+        call.Bodies.UseAsync(call, call.Bodies.Limit, async body =>
         {
-            long? version = call.Api.Number("schemaVersion", int.MaxValue);
-            string? message = call.Api.Text("message");
-            if (call.Api.Text("schema") is null && (version is not null || message is not null))
-            {
-                throw new ArgumentException("schemaVersion and message need the parameter schema");
-            }
-
-            SchemaEncoder? values = await call.EncoderAsync("schema", (int?)version ?? SchemaVersion.Latest, message);
-            var writes = new RecordWrites(call, await call.EncoderAsync("keySchema"), values);
+            var writes = new RecordWrites(call, await WriteTarget.OfAsync(call));
             add(writes, body);
             await writes.SendAsync();
         });
@@ -45,17 +35,17 @@ internal sealed class RecordWrites(HttpCall call, SchemaEncoder? keys, SchemaEnc
     private void AddRaw(ReadOnlyMemory<byte> body)
     {
         RecordHeader[] headers = RawHeaders.Of(call);
-        Add(new ProducerRecord(call.Key, null) { Value = body, Partition = _partition, Headers = headers }, default, default);
+        Add(new ProducerRecord(call.Key, null) { Value = body, Partition = target.Partition, Headers = headers }, default, default);
     }
 
     private void AddJson(ReadOnlySpan<byte> body)
     {
         var parser = new RecordJsonParser
         {
-            Defaults = new ProducerRecord { Partition = _partition },
+            Defaults = new ProducerRecord { Partition = target.Partition },
             KeepsPartitions = call.Flag("keepPartitions") ?? false,
-            DecodedKeyRefusal = keys is null ? "its key was decoded; add keySchema=SUBJECT, or read without decode" : null,
-            DecodedValueRefusal = values is null ? "its value was decoded; add schema=SUBJECT, or read without decode" : null,
+            DecodedKeyRefusal = target.Keys is null ? "its key was decoded; add keySchema=SUBJECT, or read without decode" : null,
+            DecodedValueRefusal = target.Values is null ? "its value was decoded; add schema=SUBJECT, or read without decode" : null,
         };
         ReadOnlySpan<byte> text = body.StartsWith(SavedText.Utf8Mark) ? body[SavedText.Utf8Mark.Length..] : body;
         if (text.TrimStart(Whitespace).StartsWith((byte)'['))
@@ -134,11 +124,11 @@ internal sealed class RecordWrites(HttpCall call, SchemaEncoder? keys, SchemaEnc
     {
         record = record with
         {
-            Key = Encode(keys, record.Key, keyTypes, "the key of record"),
-            Value = Encode(values, record.Value, valueTypes, "record"),
+            Key = Encode(target.Keys, record.Key, keyTypes, "the key of record"),
+            Value = Encode(target.Values, record.Value, valueTypes, "record"),
         };
         RecordChecks.Check(record);
-        _records.Add(SchemaEncoder.WithoutSchemaHeaders(record, ofKey: keys is not null, ofValue: values is not null));
+        _records.Add(SchemaEncoder.WithoutSchemaHeaders(record, ofKey: target.Keys is not null, ofValue: target.Values is not null));
     }
 
     private ReadOnlyMemory<byte>? Encode(SchemaEncoder? encoder, ReadOnlyMemory<byte>? bytes, TypeNames types, string what)
@@ -156,16 +146,13 @@ internal sealed class RecordWrites(HttpCall call, SchemaEncoder? keys, SchemaEnc
     private async Task SendAsync()
     {
         string topic = call.Topic;
-
-        // A request must not notice that its producer is older than the topic, or than a partition that was added.
-        TopicMetadata known = await call.Client.Metadata.RefreshAsync(topic, call.Cancellation);
-        call.Api.Session.Producer.Core.FindTopic(topic)?.ApplyMetadata(known);
+        TopicMetadata known = await target.RefreshAsync();
         foreach (int partition in _records.Select(record => record.Partition).OfType<int>())
         {
             OffsetFinder.CheckPartition(known, partition);
         }
 
-        Outcome[] outcomes = await Task.WhenAll(_records.Select(record => ProduceAsync(topic, Place(record, known))));
+        Outcome[] outcomes = await Task.WhenAll(_records.Select(record => ProduceAsync(topic, target.Place(record, known))));
         int first = Array.FindIndex(outcomes, outcome => outcome.Failure is not null);
         if (first < 0)
         {
@@ -187,10 +174,6 @@ internal sealed class RecordWrites(HttpCall call, SchemaEncoder? keys, SchemaEnc
         await HttpResponses.WriteAsync(call.Context, error.Status, new { Error = message, error.Code, written, Records = outcomes });
     }
 
-    private ProducerRecord Place(ProducerRecord record, TopicMetadata topic) => record is { Partition: null, Key: { } key }
-        ? record with { Partition = _partitioner?.Choose(key.Span, topic.Partitions.Count) }
-        : record;
-
     /// <summary>Not cancelled, because only the producer's own result distinguishes "not written" from "outcome unknown".</summary>
     private async Task<Outcome> ProduceAsync(string topic, ProducerRecord record)
     {
@@ -199,17 +182,9 @@ internal sealed class RecordWrites(HttpCall call, SchemaEncoder? keys, SchemaEnc
             ProduceReceipt receipt = await call.Api.Session.Producer.ProduceAsync(topic, record, CancellationToken.None);
             return new Outcome(receipt.Partition, receipt.Offset, null);
         }
-        catch (LogBrokerException e)
+        catch (Exception e) when (WriteTarget.FailureOf(e) is { } failure)
         {
-            return new Outcome(null, null, ApiErrors.Of(e));
-        }
-        catch (ArgumentException e)
-        {
-            return new Outcome(null, null, new BrokerError(ErrorCode.InvalidArgument, e.Message));
-        }
-        catch (ObjectDisposedException)
-        {
-            return new Outcome(null, null, new BrokerError(ErrorCode.ShuttingDown, "the node is stopping, or the credentials expired"));
+            return new Outcome(null, null, failure);
         }
     }
 

@@ -8,7 +8,7 @@ internal static class HttpKeys
         + "authentication, they are served only if this is set explicitly.");
 
     public static readonly ConfigKey MaxBodyBytes = new("Limits:MaxHttpBodyBytes", ConfigType.Bytes, "4MiB",
-        "The largest body of a request that writes records over HTTP. The node holds at most 32 times this at once, and at most three "
-        + "quarters of that for one user.")
+        "The largest body of a request that writes records over HTTP, after decompression; the route for collectors takes four times this. "
+        + "The node holds at most 32 times this at once, and at most three quarters of that for one user.")
     { Min = 1024, Max = 256 * 1024 * 1024 };
 }

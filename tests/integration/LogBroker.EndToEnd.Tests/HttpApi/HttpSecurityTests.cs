@@ -29,6 +29,7 @@ public sealed class HttpSecurityTests(SecuredServer secured)
         HttpResult written = await http.PostAsync("topics/http-secret/records/raw?key=k", "v");
         written.Fails(403, $"User:{user} is not authorised: no permission to Write");
         Assert.Equal("none", written["written"]);
+        (await http.PostAsync("topics/http-secret/records/lines?keyField=k", """{"k":1}""")).Fails(403, "no permission to Write");
         foreach (string path in (string[])["topics/http-secret/records", "topics/http-secret/events", "tables/http-secret?key=k"])
         {
             (await http.GetAsync(path)).Fails(403, "no permission to Read");

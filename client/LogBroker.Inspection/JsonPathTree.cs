@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Cli;
+namespace LogBroker.Inspection;
 
 /// <summary>A trie of paths to JSON fields. An array element is named by its index.</summary>
 internal sealed class JsonPathTree
@@ -19,7 +19,7 @@ internal sealed class JsonPathTree
 
     /// <summary>Adds a path.</summary>
     public void Add(IEnumerable<SearchStep> steps, int field) =>
-        steps.Aggregate(this, (node, step) => node.Child(step.Name ?? OutputText.Plain(step.Index))).Fields.Add(field);
+        steps.Aggregate(this, (node, step) => node.Child(step.Name ?? FormattableString.Invariant($"{step.Index}"))).Fields.Add(field);
 
     /// <summary>Adds a path in which each dot either separates two names or is part of one.</summary>
     public void AddDotted(string path, int field)

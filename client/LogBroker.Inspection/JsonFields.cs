@@ -2,9 +2,10 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using LogBroker.Client;
 using LogBroker.Protocol;
 
-namespace LogBroker.Cli;
+namespace LogBroker.Inspection;
 
 /// <summary>
 /// Extracts a set of fields from a JSON object, in a time that does not depend on how many there are. A path is first read as plain names
@@ -42,7 +43,7 @@ internal sealed class JsonFields
     }
 
     /// <summary>Adds a field by its path, and returns its number.</summary>
-    /// <exception cref="CliException">The path names several elements of an array.</exception>
+    /// <exception cref="LogBrokerException">The path names several elements of an array.</exception>
     public int AddPath(string path, string option)
     {
         int field = _found.Count;
@@ -56,8 +57,8 @@ internal sealed class JsonFields
         if (steps.Contains(default))
         {
             // HTML form fields have names such as tags[].
-            return !path.Contains("[*]", StringComparison.Ordinal) ? field : throw CliException.Usage(
-                $"{option}: {ShownValue.Of(path)} names every element of an array", "name one, such as [0]");
+            return !path.Contains("[*]", StringComparison.Ordinal) ? field : throw new LogBrokerException(
+                ErrorCode.InvalidArgument, $"{option}: {ShownValue.Of(path)} names every element of an array; name one, such as [0]");
         }
 
         if (path.AsSpan().ContainsAny('"', '\'', '['))
