@@ -1,4 +1,5 @@
 using System.Buffers;
+using LogBroker.Client;
 using LogBroker.Protocol;
 using LogBroker.Schemas;
 
@@ -7,8 +8,6 @@ namespace LogBroker.Inspection;
 /// <summary>A schema of the registry, parsed with its references. Its first use loads the assembly of the parsers. Thread-safe.</summary>
 internal sealed class LoadedSchema
 {
-    private readonly ParsedSchema _parsed;
-
     /// <exception cref="FormatException">This version cannot parse the schema.</exception>
     public LoadedSchema(ResolvedSchema resolved)
     {
@@ -23,7 +22,7 @@ internal sealed class LoadedSchema
                 known[dependency.Reference] = Parse(dependency.Schema.Definition);
             }
 
-            _parsed = Parse(resolved.Schema.Definition);
+            Parsed = Parse(resolved.Schema.Definition);
         }
         catch (InvalidSchemaException e)
         {
@@ -36,19 +35,26 @@ internal sealed class LoadedSchema
 
     public SchemaId Id { get; }
 
+    public ParsedSchema Parsed { get; }
+
     /// <summary>The size of its text and that of its references, as a measure of its memory.</summary>
     public long TextChars { get; }
 
+    /// <summary>Fetches the schema that a record names.</summary>
+    /// <exception cref="LogBrokerException">It does not exist, or the client may not read it, or the broker cannot say.</exception>
+    public static Task<ResolvedSchema> FetchAsync(LogBrokerClient client, SchemaId id, CancellationToken ct) =>
+        id.Guid is { } guid ? client.Schemas.GetByGuidAsync(guid, ct) : client.Schemas.GetAsync(id.Number, ct);
+
     /// <summary>Appends the JSON and returns null, or returns the reason for a failure.</summary>
     public string? Decode(in SchemaFrame frame, IBufferWriter<byte> json) =>
-        _parsed.TryDecode(frame, json, out string? reason) ? null : reason;
+        Parsed.TryDecode(frame, json, out string? reason) ? null : reason;
 
     /// <summary>Returns what the JSON of a decoded frame does not say; null if that takes too many steps.</summary>
     public TypeNames? TypesOf(in SchemaFrame frame, ReadOnlySpan<byte> json)
     {
         try
         {
-            return new TypeNames(_parsed.MessageOf(frame), _parsed.BranchesOf(frame, json));
+            return new TypeNames(Parsed.MessageOf(frame), Parsed.BranchesOf(frame, json));
         }
         catch (SchemaMismatchException)
         {
@@ -57,7 +63,7 @@ internal sealed class LoadedSchema
     }
 
     /// <summary>Returns null if records can be written as this Protobuf message, or else the reason.</summary>
-    public string? CheckMessageName(string? messageName) => Try(() => _parsed.CheckMessageName(messageName));
+    public string? CheckMessageName(string? messageName) => Try(() => Parsed.CheckMessageName(messageName));
 
     /// <summary>
     /// Replaces the content of <paramref name="framed"/> with the id and the payload. Returns null, or why it does not fit.
@@ -66,7 +72,7 @@ internal sealed class LoadedSchema
     {
         framed.ResetWrittenCount();
         SchemaFrame.WriteId(Id, framed);
-        _parsed.Encode(json.Span, types.Message, framed, types.Branches);
+        Parsed.Encode(json.Span, types.Message, framed, types.Branches);
     });
 
     private static string? Try(Action action)

@@ -103,10 +103,8 @@ internal sealed class RecordDecoder(TimeProvider time)
     {
         try
         {
-            Task<ResolvedSchema> fetch = id.Guid is { } guid
-                ? client.Schemas.GetByGuidAsync(guid, ct)
-                : client.Schemas.GetAsync(id.Number, ct);
-            return new Entry(_parsed.GetOrAdd(id, Parse, await fetch.ConfigureAwait(false)), null, null);
+            ResolvedSchema resolved = await LoadedSchema.FetchAsync(client, id, ct).ConfigureAwait(false);
+            return new Entry(_parsed.GetOrAdd(id, Parse, resolved), null, null);
         }
         catch (LogBrokerException e) when (e.Reason == ErrorCode.UnknownSchema)
         {

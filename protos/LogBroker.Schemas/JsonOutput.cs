@@ -45,6 +45,9 @@ internal ref struct JsonOutput
 
     public bool IsFull { get; private set; }
 
+    /// <summary>True if the payload has Protobuf fields that its schema lacks.</summary>
+    public bool HasUnknownFields { get; set; }
+
     public readonly bool IsCheck => _destination is null;
 
     /// <summary>The path to the value at which a check has failed, such as <c>.lines[2].sku</c>; null for the record itself.</summary>

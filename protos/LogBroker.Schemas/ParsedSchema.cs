@@ -80,14 +80,19 @@ public abstract class ParsedSchema
     /// <param name="json">Receives one JSON value in UTF-8, on one line.</param>
     /// <param name="reason">Why the bytes are not a record of this schema.</param>
     public bool TryDecode(in SchemaFrame frame, IBufferWriter<byte> json, [NotNullWhen(false)] out string? reason) =>
-        TryDecode(frame.Payload, frame.HeaderIndexes, frame.IsInHeader, json, out reason);
+        TryDecode(frame, json, out reason, out _);
+
+    /// <summary>The same, and tells whether the JSON leaves out Protobuf fields that the schema does not have.</summary>
+    public bool TryDecode(
+        in SchemaFrame frame, IBufferWriter<byte> json, [NotNullWhen(false)] out string? reason, out bool hasUnknownFields) =>
+        TryDecode(frame.Payload, frame.HeaderIndexes, frame.IsInHeader, json, out reason, out hasUnknownFields);
 
     /// <summary>Appends a payload as JSON (G17, G18). It allocates nothing, and appends nothing if it fails.</summary>
     /// <param name="payload">The bytes after the id; for Protobuf they begin with the message indexes.</param>
     /// <param name="json">Receives one JSON value in UTF-8, on one line.</param>
     /// <param name="reason">Why the bytes are not a record of this schema.</param>
     public bool TryDecode(ReadOnlySpan<byte> payload, IBufferWriter<byte> json, [NotNullWhen(false)] out string? reason) =>
-        TryDecode(payload, [], isInHeader: false, json, out reason);
+        TryDecode(payload, [], isInHeader: false, json, out reason, out _);
 
     /// <summary>
     /// Returns the path to the first value that does not fit this schema, with the reason, on one line; null if all fit (G24). Avro and
@@ -113,6 +118,12 @@ public abstract class ParsedSchema
     /// message, or the JSON Schema's title. Null if there is none. It allocates nothing.
     /// </summary>
     public abstract string? RecordNameOf(in SchemaFrame frame);
+
+    /// <summary>
+    /// The type of a frame's JSON: that of its Protobuf message, or of its branch if an Avro schema is a union. Null if the frame names
+    /// none, and so cannot be decoded. Each type is one object, which only the first call allocates.
+    /// </summary>
+    public abstract PayloadType? TypeOf(in SchemaFrame frame);
 
     /// <summary>
     /// Appends the payload for a JSON value in the form that decoding writes. <see cref="SchemaFrame.WriteId"/> writes what comes before.
@@ -189,11 +200,12 @@ public abstract class ParsedSchema
 
     private bool TryDecode(
         ReadOnlySpan<byte> payload, ReadOnlySpan<byte> indexes, bool isInHeader, IBufferWriter<byte> json,
-        [NotNullWhen(false)] out string? reason)
+        [NotNullWhen(false)] out string? reason, out bool hasUnknownFields)
     {
         var output = new JsonOutput(json, payload.Length);
         reason = Decode(payload, indexes, isInHeader, ref output);
         reason = output.Finish(reason);
+        hasUnknownFields = output.HasUnknownFields;
         return reason is null;
     }
 }

@@ -67,12 +67,12 @@ internal static class AvroLogicalTypes
     {
         if (type.Logical == AvroLogicalType.Date)
         {
-            return IsoTime.ParseDays(text);
+            return IsoTimeParser.ParseDays(text);
         }
 
         Int128? nanoseconds = type.Logical == AvroLogicalType.Time
-            ? IsoTime.ParseTime(text)
-            : IsoTime.ParseTimestamp(text, type.Logical == AvroLogicalType.Timestamp);
+            ? IsoTimeParser.ParseTime(text)
+            : IsoTimeParser.ParseTimestamp(text, type.Logical == AvroLogicalType.Timestamp);
         long unit = IsoTime.PerSecond(9) / IsoTime.PerSecond(type.Scale);
         return nanoseconds is { } n && n % unit == 0 && Int128.Abs(n / unit) <= long.MaxValue ? (long)(n / unit) : null;
     }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text.Json;
 using LogBroker.Protocol;
@@ -12,6 +13,7 @@ internal sealed class AvroSchema : ParsedSchema
     private readonly Lazy<bool> _mayBeAmbiguous; // only an export needs it
     private Dictionary<string, AvroType> _defined = null!;
     private AvroType _root = null!;
+    private ConcurrentDictionary<AvroType, PayloadType>? _payloadTypes;
 
     public AvroSchema(string text, SchemaReference[] references)
         : base(references)
@@ -37,6 +39,24 @@ internal sealed class AvroSchema : ParsedSchema
         _mayBeAmbiguous.Value && AvroBranches.Find(_root, frame.Payload, json) is { Count: > 0 } found ? found : null;
 
     public override string RecordNameOf(in SchemaFrame frame) => _root.FullName;
+
+    public override PayloadType? TypeOf(in SchemaFrame frame)
+    {
+        AvroType type = _root;
+        if (type.Kind == AvroKind.Union)
+        {
+            int at = 0;
+            if (!WireBytes.TryReadZigZag(frame.Payload, ref at, out long branch) || (ulong)branch >= (ulong)type.Branches.Length)
+            {
+                return null;
+            }
+
+            type = type.Branches[branch];
+        }
+
+        return LazyInitializer.EnsureInitialized(ref _payloadTypes)
+            .GetOrAdd(type, static t => new PayloadType(t.FullName, new AvroDecodedTypes().Describe(t)));
+    }
 
     public override string? FindFault()
     {

@@ -22,6 +22,8 @@ internal sealed class JsonSchema : ParsedSchema
     /// <summary>Whether this schema can read an earlier one. Each pair is compared once, when a value first needs it.</summary>
     private ConditionalWeakTable<JsonSchema, Lazy<bool>>? _reads;
 
+    private PayloadType? _payloadType;
+
     public JsonSchema(string text, SchemaReference[] references)
         : base(references)
     {
@@ -41,6 +43,8 @@ internal sealed class JsonSchema : ParsedSchema
     public override string Text { get; }
 
     public override string? RecordNameOf(in SchemaFrame frame) => _title;
+
+    public override PayloadType TypeOf(in SchemaFrame frame) => _payloadType ?? DescribePayload();
 
     public override string? FindFault()
     {
@@ -131,6 +135,9 @@ internal sealed class JsonSchema : ParsedSchema
         payload.StartsWith(Encoding.UTF8.Preamble) ? payload[3..] : payload;
 
     private static JsonValidator ValidatorOf(JsonElement value) => new(1_000_000 + (50L * JsonMarshal.GetRawUtf8Value(value).Length));
+
+    private PayloadType DescribePayload() => LazyInitializer.EnsureInitialized(
+        ref _payloadType, () => new PayloadType(_title, new JsonDecodedTypes().Describe(JsonRulesParser.Parse(_file))));
 
     /// <exception cref="SchemaMismatchException">The check exceeds a limit.</exception>
     private Mismatch? Validate(JsonElement value) => Validate(value, ValidatorOf(value));

@@ -124,6 +124,7 @@ internal ref struct ProtoDecoder
             int index = type.IndexOf(found.Number);
             if (index < 0)
             {
+                json.HasUnknownFields = true;
                 continue;
             }
 

@@ -45,7 +45,7 @@ internal static class ProtoTimes
     public static (long Seconds, long Nanos)? Parse(ProtoForm form, JsonElement value)
     {
         string text = value.ValueKind == JsonValueKind.String ? value.GetString()! : "";
-        Int128? total = form == ProtoForm.Timestamp ? IsoTime.ParseTimestamp(text, isUtc: true)
+        Int128? total = form == ProtoForm.Timestamp ? IsoTimeParser.ParseTimestamp(text, isUtc: true)
             : text.EndsWith('s') && DecimalText.TryParse(text[..^1], 9, out BigInteger n)
                 && BigInteger.Abs(n / NanosPerSecond) <= DurationSecondsMax
                 ? (Int128)n

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
@@ -13,6 +14,7 @@ internal sealed class ProtobufSchema : ParsedSchema
 {
     private readonly ProtoTypes _types;
     private readonly byte[] _canonical;
+    private ConcurrentDictionary<ProtoMessage, PayloadType>? _payloadTypes;
 
     public ProtobufSchema(string text, SchemaReference[] references)
         : base(references)
@@ -43,6 +45,12 @@ internal sealed class ProtobufSchema : ParsedSchema
 
     public override string? RecordNameOf(in SchemaFrame frame) =>
         ReadIndexes(frame.Payload, frame.HeaderIndexes, frame.IsInHeader, out _)?.FullName;
+
+    public override PayloadType? TypeOf(in SchemaFrame frame) =>
+        ReadIndexes(frame.Payload, frame.HeaderIndexes, frame.IsInHeader, out _) is { } message
+            ? LazyInitializer.EnsureInitialized(ref _payloadTypes)
+                .GetOrAdd(message, static m => new PayloadType(m.FullName, new ProtoDecodedTypes().Describe(m)))
+            : null;
 
     private protected override byte[] CanonicalForm(bool normalize) => _canonical;
 
