@@ -27,7 +27,10 @@ internal sealed record S3Operation(string Verb, string Action)
 internal readonly record struct S3Failure(S3Settings Settings, string? Server, S3Operation Operation, string Key)
 {
     private const int DetailCharsMax = 300;
-    private const string SetCredentials = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the broker a profile or a role";
+
+    private S3SettingNames Names => Settings.Names;
+
+    private string SetCredentials => $"set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the {Names.Program} a profile or a role";
 
     private string At => Server ?? "the AWS SDK";
 
@@ -61,20 +64,20 @@ internal readonly record struct S3Failure(S3Settings Settings, string? Server, S
 
     private string Refused(AmazonServiceException e) => e.ErrorCode switch
     {
-        "NoSuchBucket" or "InvalidBucketName" => $"the bucket {Settings.Bucket} does not exist at {At}; create it, or correct Archive:Url",
-        "InvalidAccessKeyId" => $"{At} does not know the access key; correct AWS_ACCESS_KEY_ID, or the broker's profile or role",
-        "SignatureDoesNotMatch" => $"{At} refuses the secret key; correct AWS_SECRET_ACCESS_KEY, or the broker's profile",
+        "NoSuchBucket" or "InvalidBucketName" => $"the bucket {Settings.Bucket} does not exist at {At}; create it, or correct {Names.Url}",
+        "InvalidAccessKeyId" => $"{At} does not know the access key; correct AWS_ACCESS_KEY_ID, or the {Names.Program}'s profile or role",
+        "SignatureDoesNotMatch" => $"{At} refuses the secret key; correct AWS_SECRET_ACCESS_KEY, or the {Names.Program}'s profile",
         "ExpiredToken" or "InvalidToken" or "InvalidTokenId" => $"{At} refuses the session token ({DetailOf(e)}); renew the credentials",
         "AuthorizationHeaderMalformed" or "PermanentRedirect" or "IllegalLocationConstraintException" or "InvalidRegion" =>
-            $"{At} expects another region ({DetailOf(e)}); set Archive:Region to that of the bucket {Settings.Bucket}",
+            $"{At} expects another region ({DetailOf(e)}); set {Names.Region} to that of the bucket {Settings.Bucket}",
         "RequestTimeTooSkewed" => $"the clocks of this machine and of {At} differ too much; synchronize them",
         "InvalidObjectState" => $"{Call}: it is in a storage class that must be restored first; restore it, and remove the lifecycle rule",
         "AccessDenied" when e.Message.Contains("kms:", StringComparison.Ordinal) =>
-            $"{Call}: {DetailOf(e)}; allow kms:GenerateDataKey and kms:Decrypt on the key for the broker's credentials",
-        "AccessDenied" => $"{Call}: {DetailOf(e)}; allow {Operation.Action} for the broker's credentials"
-            + (Operation == S3Operation.Put ? ", and set Archive:Encryption and Archive:KmsKey as the bucket's policy demands" : ""),
+            $"{Call}: {DetailOf(e)}; allow kms:GenerateDataKey and kms:Decrypt on the key for the {Names.Program}'s credentials",
+        "AccessDenied" => $"{Call}: {DetailOf(e)}; allow {Operation.Action} for the {Names.Program}'s credentials"
+            + (Operation == S3Operation.Put ? $", and set {Names.Encryption} as the bucket's policy demands" : ""),
         { } code when code.StartsWith("KMS.", StringComparison.Ordinal) && code != "KMS.ThrottlingException" =>
-            $"{Call}: {At} cannot use the KMS key ({DetailOf(e)}); check Archive:KmsKey, and that the key is enabled",
+            $"{Call}: {At} cannot use the KMS key ({DetailOf(e)}); check {Names.KmsKey}, and that the key is enabled",
         _ when e.StatusCode is HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests =>
             $"{Call}: {At} is throttling requests or is unavailable (HTTP {(int)e.StatusCode}: {DetailOf(e)})",
         _ => $"{Call}: {At} returned HTTP {(int)e.StatusCode} ({DetailOf(e)})"
@@ -84,19 +87,19 @@ internal readonly record struct S3Failure(S3Settings Settings, string? Server, S
     private string Failed(Exception e) => e switch
     {
         _ when Server is null && e.Message.Contains("Region", StringComparison.Ordinal) =>
-            "the region is unknown; set Archive:Region for AWS, or Archive:Endpoint for another server",
+            $"the region is unknown; set {Names.Region} for AWS, or {Names.Endpoint} for another server",
         AmazonClientException or AmazonServiceException when e.Message.Contains("credentials", StringComparison.OrdinalIgnoreCase) =>
             $"the AWS SDK has no credentials ({DetailOf(e)}); {SetCredentials}",
         _ when IsCausedBy<AuthenticationException>(e) =>
-            $"TLS with {At} failed ({DetailOf(e.GetBaseException())}); check the scheme of Archive:Endpoint, "
+            $"TLS with {At} failed ({DetailOf(e.GetBaseException())}); check the scheme of {Names.Endpoint}, "
             + "or name the server's CA certificate in AWS_CA_BUNDLE, which overrides SSL_CERT_FILE",
         _ when e.GetBaseException() is SocketException { SocketErrorCode: not (SocketError.ConnectionReset or SocketError.Shutdown) } s =>
             $"cannot reach {At} ({DetailOf(s)}); check that the server runs, and "
-            + (Settings.Endpoint.Length > 0 ? "Archive:Endpoint" : "Archive:Region"),
+            + (Settings.Endpoint.Length > 0 ? Names.Endpoint : Names.Region),
         _ when e is InvalidDataException || IsCausedBy<XmlException>(e) => $"{Call}: {At}: {DetailOf(e)}; {CheckEndpoint()}",
         _ => $"{Call}: {At}: {DetailOf(e.GetBaseException())}",
     };
 
     private string CheckEndpoint() =>
-        Settings.Endpoint.Length > 0 ? "check that Archive:Endpoint is the server's S3 API" : "check Archive:Url and Archive:Region";
+        Settings.Endpoint.Length > 0 ? $"check that {Names.Endpoint} is the server's S3 API" : $"check {Names.Url} and {Names.Region}";
 }

@@ -13,6 +13,9 @@ public sealed class S3ObjectStore : IObjectStore
 {
     private const int SendBufferBytes = 128 * 1024;
     private const string RegionOfOtherServers = "us-east-1";
+    private const int ConflictAttemptsMax = 10;
+
+    private static readonly TimeSpan ConflictPause = TimeSpan.FromMilliseconds(200);
 
     private readonly S3Settings _settings;
     private readonly AWSCredentials _credentials;
@@ -44,43 +47,33 @@ public sealed class S3ObjectStore : IObjectStore
     public bool CanBeUnmounted => false;
 
     public Task Put(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
-        Call(S3Operation.Put, key, async (s3, deadline) =>
-        {
-            // TLS protects the body, so only plain HTTP needs a second hash for the signature.
-            BodyHashes hashes = await BodyHashes.Of(content, withSha256: !s3.UsesTls, deadline);
-            var body = new UploadStream(content, deadline);
-            var request = new PutObjectRequest
-            {
-                BucketName = _settings.Bucket,
-                Key = _root + key,
-                InputStream = body,
-                ContentType = "application/octet-stream",
-                MD5Digest = hashes.Md5,
-                DisablePayloadSigning = s3.UsesTls,
-                DisableDefaultChecksumValidation = true, // it would compute the MD5 again
-                UseChunkEncoding = false, // some servers refuse aws-chunked
-                ServerSideEncryptionMethod = _settings.Encryption switch
-                {
-                    S3Encryption.S3 => ServerSideEncryptionMethod.AES256,
-                    S3Encryption.Kms => ServerSideEncryptionMethod.AWSKMS,
-                    _ => null,
-                },
-                ServerSideEncryptionKeyManagementServiceKeyId = _settings.KmsKey.Length > 0 ? _settings.KmsKey : null,
-            };
-            if (hashes.Sha256 is not null)
-            {
-                request.Headers["X-Amz-Content-SHA256"] = hashes.Sha256;
-            }
+        Upload(key, content, ifNoneMatch: null, cancellation);
 
+    /// <summary>
+    /// Stores an object unless its key is taken; that may be by an attempt of this call whose response was lost. Some servers ignore the
+    /// condition, and replace the object.
+    /// </summary>
+    public async Task<bool> TryCreate(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation)
+    {
+        for (int attempt = 1; ; attempt++)
+        {
             try
             {
-                return await deadline.Run(() => s3.Client.PutObjectAsync(request, deadline.Token));
+                await Upload(key, content, ifNoneMatch: "*", cancellation);
+                return true;
             }
-            finally
+            catch (ObjectStoreException e) when (e.InnerException is AmazonS3Exception { StatusCode: HttpStatusCode.PreconditionFailed })
             {
-                body.Detach();
+                return false;
             }
-        }, cancellation);
+            catch (ObjectStoreException e) when (
+                e.InnerException is AmazonS3Exception { StatusCode: HttpStatusCode.Conflict } && attempt < ConflictAttemptsMax)
+            {
+                // Another upload of the key is under way, and may still fail.
+                await Task.Delay(attempt * ConflictPause, _time, cancellation);
+            }
+        }
+    }
 
     public Task<int> Read(string key, long position, Memory<byte> destination, CancellationToken cancellation) =>
         Call(S3Operation.Get, key, async (s3, deadline) =>
@@ -213,6 +206,46 @@ public sealed class S3ObjectStore : IObjectStore
 
         return done;
     }
+
+    private Task<PutObjectResponse> Upload(string key, ReadOnlyMemory<byte> content, string? ifNoneMatch, CancellationToken cancellation) =>
+        Call(S3Operation.Put, key, async (s3, deadline) =>
+        {
+            // TLS protects the body, so only plain HTTP needs a second hash for the signature.
+            BodyHashes hashes = await BodyHashes.Of(content, withSha256: !s3.UsesTls, deadline);
+            var body = new UploadStream(content, deadline);
+            var request = new PutObjectRequest
+            {
+                BucketName = _settings.Bucket,
+                Key = _root + key,
+                InputStream = body,
+                IfNoneMatch = ifNoneMatch,
+                ContentType = "application/octet-stream",
+                MD5Digest = hashes.Md5,
+                DisablePayloadSigning = s3.UsesTls,
+                DisableDefaultChecksumValidation = true, // it would compute the MD5 again
+                UseChunkEncoding = false, // some servers refuse aws-chunked
+                ServerSideEncryptionMethod = _settings.Encryption switch
+                {
+                    S3Encryption.S3 => ServerSideEncryptionMethod.AES256,
+                    S3Encryption.Kms => ServerSideEncryptionMethod.AWSKMS,
+                    _ => null,
+                },
+                ServerSideEncryptionKeyManagementServiceKeyId = _settings.KmsKey.Length > 0 ? _settings.KmsKey : null,
+            };
+            if (hashes.Sha256 is not null)
+            {
+                request.Headers["X-Amz-Content-SHA256"] = hashes.Sha256;
+            }
+
+            try
+            {
+                return await deadline.Run(() => s3.Client.PutObjectAsync(request, deadline.Token));
+            }
+            finally
+            {
+                body.Detach();
+            }
+        }, cancellation);
 
     private async Task<T> Call<T>(
         S3Operation operation, string key, Func<S3Connection, StallDeadline, Task<T>> call, CancellationToken cancellation)

@@ -51,6 +51,23 @@ public sealed record S3Settings(string Bucket, string Prefix)
     /// </summary>
     public Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? Connect { get; init; }
 
+    /// <summary>What messages call these settings.</summary>
+    public S3SettingNames Names { get; init; } = S3SettingNames.OfNode;
+
     /// <summary>The location, as <c>s3://BUCKET/PREFIX</c>.</summary>
     public string Url => $"s3://{Bucket}/{Prefix}".TrimEnd('/');
+}
+
+/// <summary>The names under which a user gives the <see cref="S3Settings"/>, and that of the program that has the credentials.</summary>
+public sealed record S3SettingNames(string Program, string Url, string Endpoint, string Region)
+{
+    public static S3SettingNames OfNode { get; } = new("broker", "Archive:Url", "Archive:Endpoint", "Archive:Region")
+    {
+        Encryption = "Archive:Encryption and Archive:KmsKey",
+        KmsKey = "Archive:KmsKey",
+    };
+
+    public string Encryption { get; private init; } = "the bucket's default encryption";
+
+    public string KmsKey { get; private init; } = "the bucket's default key";
 }

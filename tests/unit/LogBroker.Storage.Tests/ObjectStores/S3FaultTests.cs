@@ -50,6 +50,24 @@ public sealed class S3FaultTests
     }
 
     [Theory]
+    [InlineData(200, true)]
+    [InlineData(412, false)]
+    public async Task A_conditional_upload_waits_for_a_conflicting_one_and_tells_whether_its_key_was_free(int status, bool isCreated)
+    {
+        using var mock = new MockS3(async request =>
+        {
+            await request.ReadBodyAsync();
+            await (request.Number == 0 ? request.RefuseAsync(409, "ConditionalRequestConflict", "Another upload is under way.")
+                : status == 412 ? request.RefuseAsync(status, "PreconditionFailed", "The key exists.")
+                : request.RespondAsync(status));
+        });
+        using var store = new S3ObjectStore(mock.Settings, new BasicAWSCredentials("key", "secret"), TimeProvider.System);
+
+        Assert.Equal(isCreated, await store.TryCreate("a", new byte[10], Cancellation));
+        Assert.Equal(["*", "*"], mock.Requests.Select(request => request.Header("If-None-Match")));
+    }
+
+    [Theory]
     [InlineData(503, "SlowDown", "is throttling requests")]
     [InlineData(400, "AuthorizationHeaderMalformed", "expects another region (its own words); set Archive:Region")]
     [InlineData(301, "PermanentRedirect", "set Archive:Region")]
