@@ -37,7 +37,7 @@ add tests always "the README's test command"
 add process-tests always "the server, the command line and the benchmark tool as real processes"
 add injected-bugs always "the simulator and Raft's tests find bugs that were put into a copy of the broker"
 add heavy-tests always "the heavy tests of the first tier's projects: more seeds, larger scenarios"
-add lint always "layers, names, documents and line lengths; ShellCheck, ESLint and tsc"
+add lint always "layers, names, documents and line lengths; ShellCheck, ESLint, tsc and Ruff"
 # This one waits for process-tests. Each starts four clusters at a time, and on two slow cores both together starve their nodes.
 add guarantee-tests always "the heavy process tests that guard a guarantee"
 add kafka-clients always "Kafka's clients on three nodes through kill -9"
@@ -65,6 +65,7 @@ add repairs full "restores, repairs and recoveries of a cluster with every kind 
 add mirror full "a Kafka is moved through kill -9"
 add registry full "schema registry clients and enforced schemas through kill -9"
 add guides full "the guides to filters and HTTP, on three nodes through kill -9"
+add export full "Parquet files as DuckDB and pyarrow read them, and exports that are killed"
 add collector full "syslog-ng with the guide's configuration delivers 100,000 lines through a stop and a kill -9"
 add three-machines full "three-machines.md, typed into network namespaces with the Debian package"
 add teams full "teams.md, typed into network namespaces; groups of tokens through every node, with Kafka's Java client"
@@ -229,6 +230,8 @@ step_mirror() { run_script tests/compatibility/mirror/run.sh; }
 step_registry() { all run_script tests/compatibility/registry/{run,enforcement}.sh; }
 
 step_guides() { all run_script tests/integration/smoke/{filters,http}.sh; }
+
+step_export() { run_script tests/integration/export/run.sh --seed "${seed:?}"; }
 
 step_collector() { run_script tests/integration/smoke/collector.sh; }
 

@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 : "${root:?}"
 
-# fetch_conda PROGRAM PACKAGE: provides artifacts/tools/PROGRAM/bin/PROGRAM.
+# fetch_conda PROGRAM PACKAGE...: provides artifacts/tools/PROGRAM/bin/PROGRAM.
 fetch_conda() {
   local prefix=$root/artifacts/tools/$1
   [ ! -x "$prefix/bin/$1" ] || return 0
@@ -11,5 +11,5 @@ fetch_conda() {
     return 1
   fi
   MAMBA_ROOT_PREFIX=$root/artifacts/tools/mamba micromamba create --yes --quiet --prefix "$prefix" \
-    --override-channels --channel conda-forge "$2" >&2
+    --override-channels --channel conda-forge "${@:2}" >&2
 }

@@ -17,6 +17,7 @@ internal static class TopicCommands
         TopicAlterCommands.Alter(),
         TopicAlterCommands.AddPartitions(),
         TopicCopyCommand.Create(),
+        TopicExportCommand.Create(),
         TopicDeleteCommands.Trim(),
         TopicDeleteCommands.Delete(),
     };

@@ -52,7 +52,7 @@ public readonly struct ConsumedRecord
     public IReadOnlyList<RecordHeader> Headers => _record.Headers.Count == 0 ? [] : [.. ValidRecord.Headers];
 
     [UnscopedRef]
-    private ref readonly LogRecord ValidRecord
+    internal ref readonly LogRecord ValidRecord
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
         get

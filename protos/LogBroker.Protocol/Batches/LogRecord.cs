@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 
 namespace LogBroker.Protocol;
 
@@ -24,15 +25,19 @@ public readonly struct LogRecord
         TimestampMs = timestampMs;
     }
 
-    private LogRecord(in LogRecord original)
+    private LogRecord(ReadOnlyMemory<byte> content, in CopyHead head)
     {
-        this = original;
-        int start = _key.Start;
-        _records = _records[start..].ToArray();
-        _key = _key with { Start = 0 };
-        _value = _value with { Start = _value.Start - start };
-        _headersAt -= start;
+        _records = content;
+        _key = head.Key;
+        _value = head.Value;
+        _headersAt = head.HeadersAt;
+        _headersCount = head.HeadersCount;
+        Offset = head.Offset;
+        TimestampMs = head.TimestampMs;
     }
+
+    /// <summary>The size of what <see cref="CopyTo"/> writes.</summary>
+    public int CopyBytes => Unsafe.SizeOf<CopyHead>() + Content.Length;
 
     /// <summary>The record's offset in its partition.</summary>
     public Offset Offset { get; }
@@ -52,6 +57,26 @@ public readonly struct LogRecord
     /// <summary>The headers, parsed on demand.</summary>
     public RecordHeaders Headers => new(_records, _headersAt, _headersCount);
 
+    internal OptionalBytes KeyBytes => HeaderCursor.PartOf(_records.Span, _key);
+
+    internal OptionalBytes ValueBytes => HeaderCursor.PartOf(_records.Span, _value);
+
+    internal bool HasHeaders => _headersCount > 0;
+
+    /// <summary>The bytes from the key on.</summary>
+    private ReadOnlyMemory<byte> Content => _records[_key.Start..];
+
+    private CopyHead Head => new(
+        Offset, TimestampMs, _key with { Start = 0 }, _value with { Start = _value.Start - _key.Start }, _headersAt - _key.Start,
+        _headersCount, Content.Length);
+
+    /// <summary>Returns a view of the copy that <see cref="CopyTo"/> wrote at the start of some memory.</summary>
+    public static LogRecord FromCopy(ReadOnlyMemory<byte> memory)
+    {
+        var head = MemoryMarshal.Read<CopyHead>(memory.Span);
+        return new LogRecord(memory.Slice(Unsafe.SizeOf<CopyHead>(), head.ContentBytes), head);
+    }
+
     /// <summary>Key, value and headers, as an <see cref="IRecordMatcher"/> takes them.</summary>
     public RecordParts ToParts()
     {
@@ -61,5 +86,16 @@ public readonly struct LogRecord
     }
 
     /// <summary>A copy of the record that outlives the bytes of its batch.</summary>
-    public LogRecord Copy() => new(this);
+    public LogRecord Copy() => new(Content.ToArray(), Head);
+
+    /// <summary>Copies the record into <see cref="CopyBytes"/> of memory, for <see cref="FromCopy"/>. Not for storing.</summary>
+    public void CopyTo(Span<byte> destination)
+    {
+        MemoryMarshal.Write(destination, Head);
+        Content.Span.CopyTo(destination[Unsafe.SizeOf<CopyHead>()..]);
+    }
+
+    [StructLayout(LayoutKind.Sequential, Pack = sizeof(int))]
+    private readonly record struct CopyHead(
+        Offset Offset, long TimestampMs, ByteRange Key, ByteRange Value, int HeadersAt, int HeadersCount, int ContentBytes);
 }

@@ -44,11 +44,11 @@ public readonly ref struct SchemaFrame
 
     /// <summary>Recognizes the key of a record. A header takes precedence over a prefix, as in Confluent's deserializers.</summary>
     public static bool TryReadKey(in LogRecord record, out SchemaFrame frame) =>
-        TryRead(record.Key, record.Headers, "__key_schema_id"u8, out frame);
+        TryRead(record, record.KeyBytes, "__key_schema_id"u8, out frame);
 
     /// <summary>Recognizes the value of a record. A header takes precedence over a prefix, as in Confluent's deserializers.</summary>
     public static bool TryReadValue(in LogRecord record, out SchemaFrame frame) =>
-        TryRead(record.Value, record.Headers, "__value_schema_id"u8, out frame);
+        TryRead(record, record.ValueBytes, "__value_schema_id"u8, out frame);
 
     /// <summary>Recognizes a key or value, given the value of its schema header, which is empty if the record has none.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> header, out SchemaFrame frame)
@@ -87,17 +87,17 @@ public readonly ref struct SchemaFrame
         output.Advance(PrefixBytes);
     }
 
-    private static bool TryRead(ReadOnlyMemory<byte>? bytes, RecordHeaders headers, ReadOnlySpan<byte> name, out SchemaFrame frame)
+    private static bool TryRead(scoped in LogRecord record, OptionalBytes bytes, ReadOnlySpan<byte> name, out SchemaFrame frame)
     {
-        if (bytes is not { } some)
+        if (bytes.IsNull)
         {
             frame = default;
             return false;
         }
 
-        return headers.Count > 0 && headers.TryGet(name, out ReadOnlyMemory<byte>? header)
-            ? TryRead(some.Span, header.GetValueOrDefault().Span, out frame)
-            : TryRead(some.Span, out frame);
+        return record.HasHeaders && record.Headers.TryGet(name, out ReadOnlyMemory<byte>? header)
+            ? TryRead(bytes.Span, header.GetValueOrDefault().Span, out frame)
+            : TryRead(bytes.Span, out frame);
     }
 
     private static bool TryReadId(ReadOnlySpan<byte> bytes, out SchemaId id, out int length)

@@ -39,6 +39,8 @@ public sealed class LayeringTests
         ["LogBroker.Inspection"] = ["LogBroker.Client", "LogBroker.Protocol", "LogBroker.Schemas"],
         ["LogBroker.Load"] = ["LogBroker.Client"],
         ["LogBroker.Mirror"] = ["LogBroker.Client", "LogBroker.Kafka", "LogBroker.Protocol"],
+        // Archive.S3 for its client of S3.
+        ["LogBroker.Export"] = ["LogBroker.Client", "LogBroker.Inspection", "LogBroker.Archive.S3"],
         // The broker in process, for tests of programs that use it: the one place in client/ that knows broker/.
         ["LogBroker.Testing"] =
         [
@@ -52,7 +54,7 @@ public sealed class LayeringTests
         ["LogBroker.Cli"] =
         [
             "LogBroker.Client", "LogBroker.Inspection", "LogBroker.Mirror", "LogBroker.Archive", "LogBroker.Storage", "LogBroker.Protocol",
-            "LogBroker.Archive.S3", "LogBroker.Load",
+            "LogBroker.Archive.S3", "LogBroker.Load", "LogBroker.Export",
         ],
     };
 
