@@ -24,6 +24,11 @@ internal sealed class Exchange(HttpContext context)
         Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase), new Seconds() },
     };
 
+    private static readonly byte[] EmptyLine = [(byte)'\n'];
+
+    /// <summary>A stream's handler and its heartbeat write at the same time.</summary>
+    private readonly SemaphoreSlim _writing = new(1);
+
     public HttpContext Context => context;
 
     /// <summary>Reads the body. Requires the JSON content type, which a cross-site form cannot send.</summary>
@@ -43,6 +48,9 @@ internal sealed class Exchange(HttpContext context)
 
     /// <summary>Sends one line of a stream immediately.</summary>
     public Task SendAsync(object line, CancellationToken cancellation) => WriteAsync(NdJson, line, cancellation);
+
+    /// <summary>Sends an empty line, by which the reader tells a quiet stream from a frozen node.</summary>
+    public Task SendHeartbeatAsync(CancellationToken cancellation) => WriteBytesAsync(NdJson, EmptyLine, cancellation);
 
     /// <summary>Reports an error, as the response or as the last line of a stream. A download is aborted instead.</summary>
     public Task FailAsync(BrokerError error)
@@ -64,15 +72,25 @@ internal sealed class Exchange(HttpContext context)
         return Task.CompletedTask;
     }
 
-    private async Task WriteAsync(string contentType, object value, CancellationToken cancellation)
-    {
-        byte[] bytes = [.. JsonSerializer.SerializeToUtf8Bytes(value, WriteOptions), (byte)'\n'];
-        if (!context.Response.HasStarted)
-        {
-            context.Response.ContentType = contentType;
-        }
+    private Task WriteAsync(string contentType, object value, CancellationToken cancellation) =>
+        WriteBytesAsync(contentType, [.. JsonSerializer.SerializeToUtf8Bytes(value, WriteOptions), (byte)'\n'], cancellation);
 
-        await context.Response.BodyWriter.WriteAsync(bytes, cancellation);
+    private async Task WriteBytesAsync(string contentType, byte[] bytes, CancellationToken cancellation)
+    {
+        await _writing.WaitAsync(cancellation);
+        try
+        {
+            if (!context.Response.HasStarted)
+            {
+                context.Response.ContentType = contentType;
+            }
+
+            await context.Response.BodyWriter.WriteAsync(bytes, cancellation);
+        }
+        finally
+        {
+            _writing.Release();
+        }
     }
 
     private sealed class Seconds : JsonConverter<TimeSpan>

@@ -27,9 +27,9 @@ internal static class Routes
         ["DELETE topic"] = Unary(TopicsApi.DeleteAsync),
         ["POST topic-setting"] = Unary(TopicsApi.SetAsync),
         ["POST page"] = Unary(RecordPage.ReadAsync),
-        ["POST tail"] = new(LiveTail.FollowAsync, IsStream: true),
-        ["POST search"] = new(RecordSearch.RunAsync, IsStream: true),
-        ["POST counts"] = new(MatchCounts.RunAsync, IsStream: true),
+        ["POST tail"] = Lines(LiveTail.FollowAsync),
+        ["POST search"] = Lines(RecordSearch.RunAsync),
+        ["POST counts"] = Lines(MatchCounts.RunAsync),
         ["GET export"] = new(RecordExport.WriteAsync, IsStream: true),
         ["GET record"] = Unary(RecordApi.ReadAsync),
         ["POST record"] = Unary(RecordApi.ProduceAsync),
@@ -80,4 +80,6 @@ internal static class Routes
 
     private static Route Unary(Func<ApiCall, Task<object>> response) =>
         new(async call => await call.Exchange.RespondAsync(await response(call)), IsStream: false);
+
+    private static Route Lines(Func<ApiCall, Task> serve) => new(call => Heartbeat.WhileAsync(call, serve), IsStream: true);
 }

@@ -12,6 +12,7 @@ import { ask, go, pause } from './shared/api.js';
 import { clusterView } from './cluster/cluster.js';
 import { nodeView } from './cluster/node.js';
 import { connectionsView } from './connections/connections.js';
+import { ageNotice } from './shared/data-age.js';
 import { fill, h, icon } from './shared/dom.js';
 import { groupView } from './groups/group.js';
 import { groupsView } from './groups/groups.js';
@@ -65,7 +66,7 @@ function route() {
     const used = main.contains(document.activeElement) ? document.activeElement : null;
     const isSame = other => other.tagName === used?.tagName && other.name === used.name && other.textContent === used.textContent;
     const context = { query: new URLSearchParams(location.search), signal: leaving.signal, session };
-    fill(main, viewOf(area, topic, tab, context) ?? notFound());
+    fill(main, ageNotice, viewOf(area, topic, tab, context) ?? notFound());
     ([...main.querySelectorAll('a, button, input, select')].find(isSame) ?? main).focus({ preventScroll: true });
     scrollTo(0, 0);
 }
@@ -118,7 +119,7 @@ async function start(reason) {
         });
     }
     if (session.methods.length && !session.user) {
-        fill(document.body, signInView(session, reason, () => start()));
+        fill(document.body, signInView(session, reason ?? session.signOutReason, () => start()));
         document.querySelector('input')?.focus();
     } else {
         fill(document.body, frame());

@@ -1,5 +1,5 @@
 // The first page: health, the flow of records, charts, nodes, and how to connect.
-import { historySection, keepingLast } from '../samples/history.js';
+import { historySection } from '../samples/history.js';
 import { nodeMeasures, trafficCharts, trafficMeasures } from '../samples/traffic-charts.js';
 import { ask, topicAddress } from '../shared/api.js';
 import { h, update } from '../shared/dom.js';
@@ -12,10 +12,11 @@ import { nodeList } from './nodes.js';
 
 const kinds = { critical: 'bad', warning: 'warn', note: 'note' };
 
-function health({ findings, nodes }) {
-    const isWell = findings.every(finding => finding.severity === 'note');
+function health({ findings, nodes }, isOld) {
+    const isWell = !isOld && findings.every(finding => finding.severity === 'note');
     const open = nodes.flatMap(node => (node.status?.openPorts ?? []).map(port => `Node ${node.nodeId}: ${port}.`));
     return h('div.findings',
+        isOld && notice('warn', h('strong', 'The health of the cluster is unknown.')),
         isWell && notice('good', h('strong', 'Healthy. '),
             nodes.length > 1 ? 'Every partition has a leader, and all replicas are in sync.' : 'Every partition is online.'),
         findings.map(({ severity, sentence, command }) =>
@@ -48,12 +49,12 @@ function moves({ count: all, moves: shown, throttleBytesPerSecond: throttle }) {
             throttle > 0 && `Each node copies at most ${size(throttle)}/s. `, 'More: ', h('code', 'logbroker cluster moves')));
 }
 
-function summary(cluster) {
+function summary(cluster, isOld) {
     const answering = cluster.nodes.filter(node => node.status);
     return [
-        health(cluster),
+        health(cluster, isOld),
         stats(
-            ['Nodes online', `${answering.length} of ${cluster.nodes.length}`],
+            ['Nodes online', isOld ? unknown : `${answering.length} of ${cluster.nodes.length}`],
             ['Topics', h('a', { href: '/console/topics' }, count(cluster.topics))],
             ['Partitions', count(cluster.partitions)],
             ['Logs on disk', size(answering.reduce((sum, node) => sum + node.status.logBytes, 0))]),
@@ -83,10 +84,10 @@ export function clusterView({ signal, session }) {
     const { section: connect, firstStep } = connecting(session.user, signal);
     const nodes = nodeList(signal);
     const troubled = list({ noun: 'partition', id: 'troubled', columns: troubleColumns, pageRows: 10, text: one => one.topic });
-    const flow = refreshed(signal, keepingLast(() => ask('GET flow', {}, { signal })), loaded => [lagNotice(loaded), flowSection(loaded)]);
+    const flow = refreshed(signal, () => ask('GET flow', {}, { signal }), loaded => [lagNotice(loaded), flowSection(loaded)]);
     const [activity, details] = [h('div.stack', flow, clusterCharts(signal)), h('div.stack')];
     let refused;
-    function draw(cluster) {
+    function draw(cluster, isOld) {
         firstStep.hidden = cluster.topics !== 0;
         activity.hidden = cluster.topics === 0;
         if (cluster.refusal) {
@@ -98,7 +99,10 @@ export function clusterView({ signal, session }) {
             section('Nodes', nodes.of(cluster.nodes),
                 h('small', 'Leads and replicas include internal topics. Cluster id: ', h('code', cluster.clusterId || unknown))),
             cluster.moving?.count > 0 && moves(cluster.moving));
-        return [summary(cluster), cluster.troubled.length > 0 && section('Partitions that need attention', troubled.of(cluster.troubled))];
+        return [
+            summary(cluster, isOld),
+            cluster.troubled.length > 0 && section('Partitions that need attention', troubled.of(cluster.troubled)),
+        ];
     }
     firstStep.hidden = true;
     return [heading('Cluster'), refreshed(signal, async () => refused ?? load(), draw), firstStep, activity, details, connect];

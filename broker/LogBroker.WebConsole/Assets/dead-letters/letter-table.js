@@ -2,6 +2,7 @@
 import { ask, topicAddress } from '../shared/api.js';
 import { fill, h } from '../shared/dom.js';
 import { count, counted, time, unknown } from '../shared/format.js';
+import { onZoneChange } from '../shared/time-zone.js';
 import { failure, notice, section, table } from '../shared/widgets.js';
 import { addressOf, nameOf } from './letter.js';
 import { replay } from './replay.js';
@@ -64,5 +65,6 @@ export function groupDeadLetters(group, signal) {
         }
     }
     load();
+    onZoneChange(signal, load);
     return element;
 }

@@ -121,9 +121,10 @@ export function queueView({ query, signal }) {
         load({ kind: 'topic', names: namesOrNone(shown ? shown.definition.topics : []), measures: ['recordsIn'] }),
     ]), signal);
     const load = () => Promise.all([ask('GET queue', { queue: name }, { signal }), ask('GET lag', { kind: 'queue', name }, { signal })]);
-    const view = refreshed(signal, load, (/** @type {[Queue, { total: Lag | null }]} */ [queue, lag]) => {
-        // After a failed refresh, the previous description is drawn again.
-        tables.classList.toggle('stale', queue === shown);
+
+    /** @type {(loaded: [Queue, { total: Lag | null }], isOld: boolean) => unknown} */
+    const draw = ([queue, lag], isOld) => {
+        tables.classList.toggle('stale', isOld);
         shown = queue;
         if (!details.firstChild) {
             fill(details, history(), tables, section('Dead letters', deadLetters(name, signal, view.reload)), settings);
@@ -131,7 +132,8 @@ export function queueView({ query, signal }) {
         update(tables, section('Partitions', partitions.of(queue.partitions)), section('Workers', workers.of(queue.workers)));
         update(settings, section('Settings', settingList.of(queue.definition.settings)));
         return summary(queue, lag.total);
-    });
+    };
+    const view = refreshed(signal, load, draw);
     const actions = [filterButton(name, view.reload), purgeButton(name, view.reload)];
     return [heading(visible(name), { above: ['Queues', '/console/queues'], actions }), view, details];
 }

@@ -1,7 +1,7 @@
 // The number of a search's matches over time, as bars. A click on a bar narrows the search to its interval.
 import { fill, h } from '../shared/dom.js';
 import { counted, time } from '../shared/format.js';
-import { utcPosition } from '../shared/time-zone.js';
+import { onZoneChange, utcPosition } from '../shared/time-zone.js';
 
 /** @typedef {{ startMs: number, count: number }} Interval */
 
@@ -35,9 +35,16 @@ function barsOf(intervals, intervalMs) {
 /** @param {number} milliseconds */
 const shortTime = milliseconds => time(milliseconds).replace(/(:00)?\.000$/, '');
 
-/** @param {(from: string, until: string) => void} narrow */
-export function histogram(narrow) {
+/**
+ * @param {(from: string, until: string) => void} narrow
+ * @param {AbortSignal} signal
+ */
+export function histogram(narrow, signal) {
     const element = h('div.histogram');
+
+    /** @type {Parameters<typeof draw> | undefined} */
+    let drawn;
+    onZoneChange(signal, () => drawn && draw(...drawn));
 
     /**
      * @param {Interval[]} intervals Oldest first.
@@ -45,6 +52,7 @@ export function histogram(narrow) {
      * @param {unknown} note Says how far the count is, unless it is complete.
      */
     function draw(intervals, intervalMs, note) {
+        drawn = [intervals, intervalMs, note];
         if (!intervals.length) {
             fill(element, note && h('p.axis', h('span', note)));
             return;

@@ -10,7 +10,7 @@ import { failure } from '../shared/widgets.js';
  * @param {AbortSignal} signal
  */
 export function matchCounts(topic, parameters, signal) {
-    const chart = histogram((from, until) => go(topicAddress(topic, 'records', { ...parameters, from, until })));
+    const chart = histogram((from, until) => go(topicAddress(topic, 'records', { ...parameters, from, until })), signal);
     let isCounted = false;
 
     /** @param {number[]} times Of the matches so far, oldest first. */

@@ -4,7 +4,7 @@ import { fill, h } from '../shared/dom.js';
 import { size, time } from '../shared/format.js';
 import { keepInAddress } from '../shared/list.js';
 import { showRecord } from './record.js';
-import { zoneName } from '../shared/time-zone.js';
+import { onZoneChange, zoneName } from '../shared/time-zone.js';
 import { notice } from '../shared/widgets.js';
 
 const [letterPx, lettersMax] = [7.4, 38];
@@ -46,6 +46,12 @@ export function recordList(topic, signal) {
     const options = { onField: picker.toggle, keyType: new URLSearchParams(location.search).get('keyType') };
     let [columns, word, letters, wanted] = [[], null, [], openPlace()];
 
+    const timeTitle = () => `Time (${zoneName()})`;
+    onZoneChange(signal, () => {
+        for (const title of titles.querySelectorAll('.time')) fill(title, timeTitle());
+        for (const row of rows.children) fill(row.querySelector('.time'), time(Number(row.dataset.time)));
+    });
+
     function cells([at, partition, offset, key, value, bytes], fields) {
         return [h('span.time', at), h('span.partition', partition), h('span.offset', offset), h('span.key', [key]), fields,
             h('span.value', [value]), h('span.size', bytes)];
@@ -62,7 +68,7 @@ export function recordList(topic, signal) {
             text === null ? h('span.faint', '–') : marked(text, word)));
         const isWanted = place === wanted;
         if (isWanted) wanted = null;
-        return h('details', { ontoggle, open: isWanted },
+        return h('details', { ontoggle, open: isWanted, 'data-time': row.time },
             h('summary.row', cells([time(row.time), `${row.partition}`, `${row.offset}`, preview(row.key, word, 'none'), valueOf(row, word),
                 size(row.value?.bytes ?? 0)], fields)),
             body);
@@ -96,7 +102,7 @@ export function recordList(topic, signal) {
             [columns, word] = [layout.columns.map(column => ({ ...column, title: titleOf(column.name) })), layout.term];
             letters = [6, ...columns.map(column => column.title.length + 1)];
             picker.show(columns);
-            fill(titles, cells([`Time (${zoneName()})`, 'Partition', 'Offset', 'Key', 'Value', 'Size'],
+            fill(titles, cells([timeTitle(), 'Partition', 'Offset', 'Key', 'Value', 'Size'],
                 columns.map(({ name, title, isSearched }) => h(isSearched ? 'span.cell.searched' : 'span.cell', { title: name }, title))));
             fit([]);
         },

@@ -5,7 +5,7 @@ import { deadLetterPanel } from '../dead-letters/letter.js';
 import { fromBase64, hexDump, isJson, isText, prettyJson, toHex, toText } from '../shared/bytes.js';
 import { fill, h } from '../shared/dom.js';
 import { size, time } from '../shared/format.js';
-import { zoneName } from '../shared/time-zone.js';
+import { onZoneChange, zoneName } from '../shared/time-zone.js';
 import { failure, loading, notice, toast } from '../shared/widgets.js';
 
 /** A browser takes seconds to lay out a megabyte, so more comes on request. */
@@ -101,9 +101,13 @@ export function recordView({ topic, query, signal }) {
     const place = { partition: query.get('partition'), offset: query.get('offset'), keyType: query.get('keyType') };
     const onFormat = as => history.replaceState(null, '', topicAddress(topic, 'record', { ...place, as }));
     const view = h('section', loading());
-    ask('GET record', { topic, ...place }, { signal }).then(record => fill(view,
-        h('h2', `Partition ${record.partition}, offset ${record.offset}`, h('span.faint', `${time(record.time)} ${zoneName()}`)),
-        h('div.list', details(topic, record, { format: query.get('as'), onFormat, keyType: place.keyType }))),
-    error => fill(view, failure(error)));
+    function show(record) {
+        const written = h('span.faint');
+        const drawTime = () => fill(written, `${time(record.time)} ${zoneName()}`);
+        onZoneChange(signal, drawTime);
+        fill(view, h('h2', `Partition ${record.partition}, offset ${record.offset}`, drawTime()),
+            h('div.list', details(topic, record, { format: query.get('as'), onFormat, keyType: place.keyType })));
+    }
+    ask('GET record', { topic, ...place }, { signal }).then(show, error => fill(view, failure(error)));
     return view;
 }

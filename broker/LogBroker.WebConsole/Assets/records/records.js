@@ -6,7 +6,7 @@ import { counted } from '../shared/format.js';
 import { follow } from './live.js';
 import { offlineNotice, recordList } from './record-list.js';
 import { search } from './search.js';
-import { positionHint, sentPosition, shownPosition } from '../shared/time-zone.js';
+import { onZoneChange, positionHint, sentPosition, shownPosition, switchedPosition } from '../shared/time-zone.js';
 import { check, empty, failure, input, links, loading, notice, searchBox, select } from '../shared/widgets.js';
 
 const examples = [
@@ -14,7 +14,7 @@ const examples = [
     'header.NAME exists', 'value.FIELD = ', 'value.FIELD > 100', 'value.FIELD missing',
 ];
 
-function controls(topic, asked, summary, isSearch) {
+function controls(topic, asked, summary, isSearch, signal) {
     const { partition, from, live, columns, keyType } = asked;
     const partitions = select({ name: 'partition', 'aria-label': 'Partition', onchange: () => form.requestSubmit() },
         [['', 'All partitions'], ...(partition ? [[partition, `Partition ${partition}`]] : [])]);
@@ -63,6 +63,12 @@ function controls(topic, asked, summary, isSearch) {
                 href: callAddress('export', { ...asked, topic }), download: true,
                 title: isSearch ? 'All matches, as JSON lines' : 'All records from here to the end, as JSON lines',
             }, icon('download'), 'Export')));
+    onZoneChange(signal, () => {
+        for (const field of form.querySelectorAll('.from')) {
+            field.value = switchedPosition(field.value);
+            field.title = positionHint();
+        }
+    });
     return form;
 }
 
@@ -104,5 +110,5 @@ export function recordsView({ topic, query, signal, summary, describe }) {
         [...query, ...Object.entries(choicesOf(topic))].filter(([name, value]) => value && name !== 'open'));
     const isSearch = Boolean(asked.query);
     const results = asked.live ? follow : isSearch ? search : browse;
-    return [controls(topic, asked, summary, isSearch), h('div.stack.results', results({ topic, asked, signal, describe }))];
+    return [controls(topic, asked, summary, isSearch, signal), h('div.stack.results', results({ topic, asked, signal, describe }))];
 }

@@ -39,17 +39,6 @@ export const namesOrNone = names => (names.length ? names.slice(0, namesMax) : [
 export const gapNotice = gaps => h('div', gaps.length > 0 && notice('warn', gaps.join(' ')));
 
 /**
- * For a part of a page that has another part to report a lost connection: it keeps the last result meanwhile.
- * @template Result
- * @param {() => Promise<Result>} load
- */
-export function keepingLast(load) {
-    /** @type {Result | undefined} */
-    let last;
-    return () => load().then(result => (last = result), error => (last && error.code === 'UNREACHABLE' ? last : Promise.reject(error)));
-}
-
-/**
  * Puts the series of several responses into one: it adds up their names, and lines them up with the first response.
  * @param {History[]} histories
  */
@@ -127,6 +116,6 @@ export function historySection(definitions, loadAll, signal) {
             h('div.charts', definitions.map(({ lines }, i) =>
                 lines.every(line => series[line[2]]) && charts[i].of(endMs, stepMs, lines.map(line => series[line[2]].slice(first))))));
     }
-    const view = refreshed(signal, keepingLast(load), draw);
+    const view = refreshed(signal, load, draw);
     return view;
 }

@@ -5,6 +5,11 @@ export class ApiError extends Error {
         super(message);
         this.code = code;
     }
+
+    /** True if the node, or the cluster behind it, gave no response. A change may then have happened, or may still happen. */
+    get isUnanswered() {
+        return this.code === 'UNREACHABLE' || this.code === 'TIMEOUT';
+    }
 }
 
 /** A path with the parameters that have a value. */
@@ -33,37 +38,74 @@ export function remember(parameters) {
     history.replaceState(null, '', withQuery(location.pathname, parameters));
 }
 
-const lost = () => new ApiError('The broker does not respond. It may have stopped, or the network is down.', 'UNREACHABLE');
+/** The node gives up on a request after 30 s, and its own message says more. */
+const requestLimitMs = 35000;
 
-async function send(call, parameters, { body, signal } = {}) {
+/** The node sends an empty line in every stream each 2 s. */
+const silenceLimitMs = 10000;
+
+/** A proxy responds with these when the node does not. */
+const gatewayStatuses = [502, 504];
+
+/** Limits each wait of one request. A wait that is over its limit aborts the request, which frees its connection. */
+function timeLimit(limitMs, callerSignal) {
+    const expiry = new AbortController();
+    async function wait(promise) {
+        const timer = setTimeout(() => expiry.abort(), limitMs);
+        try {
+            return await promise;
+        } catch (error) {
+            if (callerSignal?.aborted) throw error;
+            throw new ApiError(expiry.signal.aborted
+                ? `The broker has not responded for ${limitMs / 1000} s. It may be frozen, or the network is down.`
+                : 'The broker does not respond. It may have stopped, or the network is down.', 'UNREACHABLE');
+        } finally {
+            clearTimeout(timer);
+        }
+    }
+    return { signal: callerSignal ? AbortSignal.any([callerSignal, expiry.signal]) : expiry.signal, wait };
+}
+
+async function send(call, parameters, body, { signal, wait }) {
     const [method, name] = call.split(' ');
     const request = { method, signal, ...(body && { body: JSON.stringify(body), headers: { 'Content-Type': 'application/json' } }) };
-    const response = await fetch(callAddress(name, parameters), request).catch(error => {
-        throw signal?.aborted ? error : lost();
-    });
+    const response = await wait(fetch(callAddress(name, parameters), request));
     if (response.ok) return response;
-    const text = await response.text();
+    if (gatewayStatuses.includes(response.status)) {
+        throw new ApiError(`The broker does not respond to the proxy (HTTP status ${response.status}).`, 'UNREACHABLE');
+    }
+    const text = await wait(response.text());
     const told = response.headers.get('Content-Type') === 'application/json' ? JSON.parse(text)
         : { error: text.trim().slice(0, 300) || `The broker responded with HTTP status ${response.status}.` };
     if (response.status === 401 && name !== 'session') dispatchEvent(new CustomEvent('signedout', { detail: told.error }));
     throw new ApiError(told.error, told.code);
 }
 
-/** ask('GET topic', { topic }, { signal }) */
-export const ask = async (...call) => (await send(...call)).json();
+/**
+ * ask('GET topic', { topic }, { signal })
+ * @param {string} call
+ * @param {object} [parameters]
+ * @param {{ body?: unknown, signal?: AbortSignal }} [options]
+ * @returns {Promise<any>}
+ */
+export async function ask(call, parameters, { body, signal } = {}) {
+    const limit = timeLimit(requestLimitMs, signal);
+    const response = await send(call, parameters, body, limit);
+    return JSON.parse(await limit.wait(response.text()));
+}
 
 /** Yields the lines of a stream, as many at a time as have come. */
-export async function* stream(call, parameters, options) {
-    const reader = (await send(call, parameters, options)).body.pipeThrough(new TextDecoderStream()).getReader();
+export async function* stream(call, parameters, { body, signal }) {
+    const limit = timeLimit(silenceLimitMs, signal);
+    const reader = (await send(call, parameters, body, limit)).body.pipeThrough(new TextDecoderStream()).getReader();
     for (let rest = ''; ;) {
-        const { value, done } = await reader.read().catch(error => {
-            throw options.signal.aborted ? error : lost();
-        });
+        const { value, done } = await limit.wait(reader.read());
         if (done) return;
         const texts = (rest + value).split('\n');
         rest = texts.pop();
-        const lines = texts.map(text => JSON.parse(text));
-        yield lines.filter(line => !line.error);
+        const lines = texts.filter(Boolean).map(text => JSON.parse(text));
+        const results = lines.filter(line => !line.error);
+        if (results.length) yield results;
         const failure = lines.find(line => line.error);
         if (failure) throw new ApiError(failure.error, failure.code);
     }

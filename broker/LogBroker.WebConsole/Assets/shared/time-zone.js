@@ -14,23 +14,30 @@ export const zoneName = () => (usesLocalTime ? 'local time' : 'UTC');
  */
 export const zoneOffsetMs = milliseconds => (usesLocalTime ? -60000 * new Date(milliseconds).getTimezoneOffset() : 0);
 
-/** Switches to the other zone, and draws the current view again. */
+/** Switches to the other zone. The view is not built again, so it keeps its drafts and results. */
 export function toggleZone() {
     usesLocalTime = !usesLocalTime;
     localStorage.setItem(key, usesLocalTime ? 'local' : 'utc');
-    dispatchEvent(new Event('route'));
+    dispatchEvent(new Event('zone'));
 }
+
+/**
+ * @param {AbortSignal} signal
+ * @param {() => unknown} redraw Draws the times of a part of the view again.
+ */
+export const onZoneChange = (signal, redraw) => addEventListener('zone', redraw, { signal });
 
 const dateWithoutZone = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d(?::\d\d(?:[.,]\d+)?)?))?$/;
 
 /**
  * @param {string} text A position.
  * @param {string} zone "Z" reads a date as UTC, and "" as local time.
- * @returns {number} NaN unless it is a date without a zone.
+ * @returns {number} NaN unless it is a date without a zone. The broker refuses a day that its month lacks, and Date.parse does not.
  */
 function instantOf(text, zone) {
     const found = dateWithoutZone.exec(text.trim().replace(/^@/, ''));
-    return found ? Date.parse(`${found[1]}T${(found[2] || '00:00').replace(',', '.')}${zone}`) : NaN;
+    if (!found || new Date(found[1]).getUTCDate() !== Number(found[1].slice(-2))) return NaN;
+    return Date.parse(`${found[1]}T${(found[2] || '00:00').replace(',', '.')}${zone}`);
 }
 
 /**
@@ -39,14 +46,17 @@ function instantOf(text, zone) {
  */
 export const utcPosition = milliseconds => new Date(milliseconds).toISOString().replace('T', ' ').replace(/((:00)?\.000)?Z$/, '');
 
+/** @param {string} text A position whose date, if it has one, is in local time. */
+function localToUtc(text) {
+    const instant = instantOf(text, '');
+    return isNaN(instant) ? text : utcPosition(instant);
+}
+
 /**
  * Converts a typed position for URLs and calls. Their dates are in UTC, so that a link means the same to every reader.
  * @param {string} text
  */
-export function sentPosition(text) {
-    const instant = instantOf(text, '');
-    return usesLocalTime && !isNaN(instant) ? utcPosition(instant) : text;
-}
+export const sentPosition = text => (usesLocalTime ? localToUtc(text) : text);
 
 /**
  * The reverse of sentPosition.
@@ -56,6 +66,12 @@ export function shownPosition(text) {
     const instant = instantOf(text, 'Z');
     return usesLocalTime && !isNaN(instant) ? utcPosition(instant + zoneOffsetMs(instant)) : text;
 }
+
+/**
+ * Converts a position that was typed before the zone was switched, so that it names the same instant.
+ * @param {string} text
+ */
+export const switchedPosition = text => (usesLocalTime ? shownPosition(text) : localToUtc(text));
 
 /** Says what a position can be. */
 export const positionHint = () =>

@@ -1,7 +1,9 @@
 // The parts that views are made of.
 import { pause } from './api.js';
+import { dataAge } from './data-age.js';
 import { fill, h, icon, update, visible } from './dom.js';
 import { capital, count, counted } from './format.js';
+import { onZoneChange } from './time-zone.js';
 
 /** A kind is good, warn, bad or note. */
 export const badge = (kind, text) => h(`span.badge.${kind}`, text);
@@ -59,19 +61,27 @@ export function table(label, columns, rows) {
         rows.length > rowsMax && h('p.more', `The first ${count(rowsMax)} of ${count(rows.length)}.`));
 }
 
-/** An element that keeps itself up to date. When a refresh fails, what was known stays, below the reason. */
+/** An element that keeps itself up to date. When a refresh fails, what was known stays, and `draw` is told that it is old. */
 export function refreshed(signal, load, draw) {
     const [problem, content] = [h('div'), h('div.stack', loading())];
     let data;
     let turn = 0;
-    const redraw = () => data && update(content, draw(data));
+    let hasFailed = false;
+    const redraw = () => data && update(content, draw(data, hasFailed || age.isOld));
+    const age = dataAge(signal, redraw);
+    onZoneChange(signal, redraw);
     async function reload() {
         const own = ++turn;
         const [loaded, error] = await load().then(result => [result], reason => [data, reason]);
         if (own !== turn || signal.aborted) return null;
         data = loaded;
-        update(problem, error && failure(error));
-        content.classList.toggle('stale', Boolean(error));
+        hasFailed = Boolean(error);
+        if (!error) age.loaded();
+        else if (error.isUnanswered) age.unanswered(error);
+
+        // The page's notice of old data gives the reason once for all its parts.
+        update(problem, error && !(data && error.isUnanswered) && failure(error));
+        content.classList.toggle('stale', hasFailed);
         if (data) redraw();
         else fill(content);
         return error;
