@@ -54,6 +54,24 @@ internal sealed record ApiCall(Exchange Exchange, Session Session, RecordDecoder
     /// <summary>The requested partition, or null for all.</summary>
     public int[]? Partitions => Number("partition", int.MaxValue) is { } one ? [(int)one] : null;
 
-    /// <summary>A parameter that is a position, as the command line writes them.</summary>
-    public Position? PositionOf(string name) => Text(name) is { } text ? Position.Parse(text.Trim(), Time) : null;
+    /// <summary>A parameter that is a position, as the command line writes them. A time ago needs a unit that cannot be misread.</summary>
+    public Position? PositionOf(string name)
+    {
+        if (Text(name)?.Trim() is not { } text)
+        {
+            return null;
+        }
+
+        if (AmbiguousDuration.ProblemOf(text) is { } problem)
+        {
+            throw new ArgumentException($"{problem}; {AmbiguousDuration.Hint}");
+        }
+
+        if (text is ['@', '-', not '-', ..] && decimal.TryParse(text.AsSpan(2), NumberStyles.Number, CultureInfo.InvariantCulture, out _))
+        {
+            throw new ArgumentException($"{ShownValue.Of(text)} needs a unit, as in @-30s, @-15m, @-12h or @-30d");
+        }
+
+        return Position.Parse(text, Time);
+    }
 }

@@ -40,6 +40,9 @@ public interface IConsoleUser
     /// <summary>The user's name.</summary>
     string Name { get; }
 
+    /// <summary>The user's permissions.</summary>
+    IUserAccess Access { get; }
+
     /// <summary>Revalidates the user's credentials. Returns the reason to end the session, or null.</summary>
     BrokerError? Revalidate();
 

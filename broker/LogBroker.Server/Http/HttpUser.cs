@@ -19,6 +19,8 @@ internal sealed class HttpUser(Caller caller, string header) : IConsoleUser
         ? $"{caller.Host} {caller.Identity.Method} {Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(header)))} {Name}"
         : "";
 
+    public IUserAccess Access => new UserAccess(caller);
+
     private bool HasHostAcl => !caller.IsUnrestricted && _auth.State.Rules.Of(caller.Principals).Any(rule => rule.Host != AccessRule.Any);
 
     public BrokerError? Revalidate() => caller.Revalidate() is { } why ? new BrokerError(ErrorCode.Unauthenticated, why) : null;

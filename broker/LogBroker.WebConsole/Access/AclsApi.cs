@@ -22,6 +22,11 @@ internal static class AclsApi
     public static async Task<object> PlanAsync(ApiCall call)
     {
         AccessRule[] rules = [.. (await ReadAsync(call)).Add.Select(Checked)];
+        if (rules.Select(call.Session.User.Access.CheckRule).FirstOrDefault(error => error is not null) is { } refusal)
+        {
+            throw new ArgumentException(refusal.Message);
+        }
+
         return new { Add = rules, Warning = rules is [var first, ..] ? PrincipalNames.WarningOf(first) : null };
     }
 

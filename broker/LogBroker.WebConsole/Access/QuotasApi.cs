@@ -12,6 +12,12 @@ internal static class QuotasApi
     public static async Task<object> PlanAsync(ApiCall call)
     {
         (QuotaEntity entity, Dictionary<string, double?> limits) = await ReadAsync(call);
+        IUserAccess access = call.Session.User.Access;
+        if (limits.Select(limit => access.CheckQuota(entity, limit.Key, limit.Value)).FirstOrDefault(e => e is not null) is { } refusal)
+        {
+            throw new ArgumentException(refusal.Message);
+        }
+
         IReadOnlyDictionary<string, double>? now =
             (await call.Client.Access.ListQuotasAsync(call.Cancellation)).FirstOrDefault(quota => quota.Entity == entity)?.Values;
         return new
@@ -21,6 +27,7 @@ internal static class QuotasApi
                 let before = now is not null && now.TryGetValue(limit.Key, out double value) ? value : (double?)null
                 where before != limit.Value
                 select new { limit.Key, Before = TextOf(limit.Key, before), After = TextOf(limit.Key, limit.Value) },
+            Now = now?.OrderBy(limit => limit.Key, StringComparer.Ordinal),
             Warning = entity.User is { Length: > 0 } user ? PrincipalNames.WarningOf(user) : null,
         };
     }

@@ -56,6 +56,24 @@ internal static class UsersApi
         };
     }
 
+    /// <summary>Validates a name and a password, and says what the user already has.</summary>
+    public static async Task<object> PlanAsync(ApiCall call)
+    {
+        NewPassword request = await call.Exchange.ReadAsync<NewPassword>();
+        string user = AclRules.UserOf(request.Name);
+        if (call.Session.User.Access.CheckUser(user, request.Password) is { } refusal)
+        {
+            throw new ArgumentException(refusal.Message);
+        }
+
+        return new
+        {
+            Name = user,
+            HasPassword = (await call.Client.Access.ListUsersAsync(call.Cancellation)).Any(one => one.Name == user),
+            Acls = (await RulesOfAsync(call, user)).Count + (await RulesOfAsync(call, AccessRule.Any)).Count,
+        };
+    }
+
     public static async Task<object> SetAsync(ApiCall call)
     {
         NewPassword request = await call.Exchange.ReadAsync<NewPassword>();

@@ -23,7 +23,7 @@ internal static class GroupsApi
     /// <summary>Plans a reset without changing anything.</summary>
     public static async Task<object> PlanAsync(ApiCall call)
     {
-        Position to = Position.Parse(call.Required("to").Trim(), call.Time);
+        Position to = call.PositionOf("to") ?? throw new ArgumentException("the parameter to is missing");
         string[]? topics = call.Text("topic") is { } topic ? [topic] : null;
         OffsetPlan plan = await call.Client.Groups.PlanResetAsync(call.Required("group"), to, topics, call.Partitions, call.Cancellation);
         if (ResetNotices.Refusal(to, plan.Changes.Count, plan.Clamps) is { } refusal)

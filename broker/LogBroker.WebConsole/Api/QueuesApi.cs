@@ -75,23 +75,5 @@ internal static class QueuesApi
         };
     }
 
-    /// <summary>Redrives one dead letter, named by its place in the dead-letter topic, or all.</summary>
-    public static async Task<object> RedriveAsync(ApiCall call)
-    {
-        Redrive request = await call.Exchange.ReadAsync<Redrive>();
-        var options = new RedriveOptions
-        {
-            Copy = request.Copy,
-            Filter = request.Only is { } only
-                ? dead => new Place(dead.Record.Topic, dead.Record.Partition, dead.Record.Offset) == only
-                : null,
-        };
-        return await call.Client.Queues.RedriveAsync(call.Required("queue"), options, call.Cancellation);
-    }
-
     private sealed record NewFilter(string? Filter);
-
-    private sealed record Redrive(Place? Only, bool Copy);
-
-    private sealed record Place(string Topic, int Partition, long Offset);
 }

@@ -3,11 +3,9 @@ using LogBroker.Protocol;
 
 namespace LogBroker.WebConsole;
 
-/// <summary>Reads one record in full, and produces a record.</summary>
+/// <summary>Reads one record in full.</summary>
 internal static class RecordApi
 {
-    private const int ProduceBytesMax = 8 * 1024 * 1024;
-
     /// <summary>All bytes of one record in Base64, the JSON of a key or value with a schema, and the origin of a dead letter.</summary>
     public static async Task<object> ReadAsync(ApiCall call)
     {
@@ -30,24 +28,9 @@ internal static class RecordApi
         };
     }
 
-    public static async Task<object> ProduceAsync(ApiCall call)
-    {
-        NewRecord input = await call.Exchange.ReadAsync<NewRecord>(ProduceBytesMax);
-        var record = new ProducerRecord(input.Key, input.Value)
-        {
-            Partition = input.Partition,
-            Headers = [.. input.Headers.Select(h => new RecordHeader(h?.Key ?? throw new ArgumentException("a header is null"), h.Value))],
-        };
-        return await SingleRecord.WriteAsync(call, call.Topic, record);
-    }
-
     private sealed record Decoded(string? Schema, byte[]? Json, string? Failure)
     {
         public static Decoded? Of(Decoding? decoding) =>
             decoding is null ? null : new(decoding.Id.ToString(), decoding.Json, decoding.Failure);
     }
-
-    private sealed record NewRecord(byte[]? Key, byte[]? Value, int? Partition, NewHeader[] Headers);
-
-    private sealed record NewHeader(string Key, byte[]? Value);
 }

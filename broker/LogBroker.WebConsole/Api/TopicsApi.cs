@@ -80,26 +80,5 @@ internal static class TopicsApi
     public static async Task<object> DeleteAsync(ApiCall call) =>
         new { TopicId = await call.Client.Topics.DeleteAsync(call.Topic, call.Required("id"), cancellationToken: call.Cancellation) };
 
-    /// <summary>Sets one key, or resets it to its default. A change that deletes records requires confirmation.</summary>
-    public static async Task<object> SetAsync(ApiCall call)
-    {
-        (string key, string? value, bool isConfirmed) = await call.Exchange.ReadAsync<Setting>();
-        Dictionary<string, string> set = value is null ? [] : new() { [key] = value };
-        string[] unset = value is null ? [key] : [];
-        if (!isConfirmed)
-        {
-            TopicDescription current = await call.Session.Topics.GetAsync(call.Topic, call.Cancellation);
-            TopicDescription planned = await call.Client.Topics.UpdateAsync(call.Topic, set, unset, validateOnly: true, call.Cancellation);
-            if (await RecordLoss.EstimateAsync(call.Client, current, planned, call.Cancellation) is { } loss)
-            {
-                return new { Loss = loss };
-            }
-        }
-
-        return TopicSummary.Of(await call.Client.Topics.UpdateAsync(call.Topic, set, unset, cancellationToken: call.Cancellation));
-    }
-
     private sealed record NewTopic(int Partitions = 0, int Replicas = 0, bool IsTable = false, string? Retention = null);
-
-    private sealed record Setting(string Key, string? Value, bool IsConfirmed = false);
 }

@@ -6,6 +6,7 @@ import { usersView } from './access/users.js';
 import { onKey, showKeys } from './frame/keys.js';
 import { markCurrent, navigation } from './frame/navigation.js';
 import { reassignmentsView } from './reassignments/reassignments.js';
+import { resetPermissions } from './shared/permissions.js';
 import { isUtc, toggleZone } from './shared/time-zone.js';
 import { transactionsView, transactionView } from './transactions/transactions.js';
 import { ask, go, pause } from './shared/api.js';
@@ -91,7 +92,7 @@ function zoneSwitch() {
 
 function frame() {
     const tool = (name, label, onclick) => h(`button.icon.${name}`, { 'aria-label': label, title: label, onclick }, icon(name));
-    const signOut = () => ask('DELETE session').then(() => start(), error => toast(error.message));
+    const signOut = () => ask('DELETE session').then(() => start(), error => toast(error.message, 'bad'));
     return [
         h('header.side',
             h('button.skip', { onclick: () => main.focus() }, 'Skip to content'),
@@ -122,6 +123,7 @@ async function start(reason) {
         fill(document.body, signInView(session, reason ?? session.signOutReason, () => start()));
         document.querySelector('input')?.focus();
     } else {
+        resetPermissions(session);
         fill(document.body, frame());
         route();
     }

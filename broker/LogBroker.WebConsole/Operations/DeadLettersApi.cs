@@ -70,6 +70,35 @@ internal static class DeadLettersApi
         return new { Count = Math.Min(places.Count, limit), HasMore = places.Count > limit, First = places.FirstOrDefault() };
     }
 
+    /// <summary>
+    /// Plans a reset of the group to the lowest original of its pending dead letters in each partition. It never moves the group forward.
+    /// </summary>
+    public static async Task<object> PlanResetAsync(ApiCall call)
+    {
+        string group = call.Required("group");
+        Dictionary<TopicPartition, long> lowest = [];
+        Lookup<object> scan = await new PlanLookups(call.Client, call.Cancellation).RunAsync<object>(async ct =>
+        {
+            await foreach (ConsumedRecord dead in call.Client.ReadDeadLettersAsync(call.Topic, group, call.Required("dead"), ct))
+            {
+                DeadLetter origin = DeadLetter.From(dead.Headers)!;
+                var partition = new TopicPartition(call.Topic, origin.Partition);
+                lowest[partition] = Math.Min(origin.Offset, lowest.GetValueOrDefault(partition, long.MaxValue));
+            }
+
+            return lowest;
+        });
+        string[] incomplete = scan.Failure is null ? [] : [$"whether other dead letters have earlier originals is unknown: {scan.Failure}"];
+        if (lowest.Count == 0)
+        {
+            return new { Changes = Array.Empty<OffsetChange>(), Notices = incomplete };
+        }
+
+        OffsetPlan plan = (await call.Client.Groups.PlanResetAsync(group, lowest, call.Cancellation))
+            .Where(change => change.After < change.Before);
+        return new { plan.Changes, Notices = ResetNotices.Of(plan.Clamps).Concat(incomplete) };
+    }
+
     public static async Task<object> RequestReplayAsync(ApiCall call)
     {
         string dead = call.Required("dead");

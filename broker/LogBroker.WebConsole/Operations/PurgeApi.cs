@@ -23,7 +23,13 @@ internal static class PurgeApi
                 call.Topic, ranges.ToDictionary(r => r.Partition, r => r.Before), validateOnly: true, call.Cancellation);
         }
 
-        return new { topic.TopicId, Ranges = ranges };
+        return new
+        {
+            topic.TopicId,
+            Ranges = ranges,
+            Starts = topic.Partitions.Select(p => p.LogStartOffset),
+            Warnings = await TrimmedRange.WarningsAsync(call.Client, topic, ranges, call.Cancellation),
+        };
     }
 
     /// <summary>Deletes the offsets that the user saw in the plan, and none that were written since.</summary>
@@ -50,7 +56,7 @@ internal static class PurgeApi
                join start in starts on (partition.Topic, partition.Partition) equals (start.Topic, start.Partition)
                let left = Math.Max(partition.End - start.Offset, 0)
                let skipped = partition.Counts is { } counts ? Math.Max(counts.Unfinished - left, 0) : default(long?)
-               select new { partition.Topic, partition.Partition, Skipped = skipped, Left = left };
+               select new { partition.Topic, partition.Partition, partition.Start, Skipped = skipped, Left = left };
     }
 
     private sealed record Planned(string TopicId, Dictionary<int, long> Before);

@@ -28,7 +28,38 @@ internal static class ReassignmentsApi
     }
 
     /// <summary>Plans moves that balance the nodes, or that put a topic or one partition on given nodes. It changes nothing.</summary>
-    public static async Task<object> PlanAsync(ApiCall call)
+    public static async Task<object> PlanAsync(ApiCall call) => await DescribeAsync(call, await PlanMovesAsync(call));
+
+    /// <summary>Plans the moves of an earlier plan again, from the replicas that the partitions have now.</summary>
+    public static async Task<object> PlanAgainAsync(ApiCall call) => await DescribeAsync(
+        call, await call.Client.Cluster.ReassignAsync(await ReadMovesAsync(call), validateOnly: true, call.Cancellation));
+
+    /// <summary>Starts the moves that the user saw in the plan.</summary>
+    public static async Task<object> StartAsync(ApiCall call) =>
+        await call.Client.Cluster.ReassignAsync(await ReadMovesAsync(call), validateOnly: false, call.Cancellation);
+
+    /// <summary>Cancels the moves that the user saw, and none that have started since.</summary>
+    public static async Task<object> CancelAsync(ApiCall call) => await call.Client.Cluster.CancelMovesAsync(
+        (await ReadMovesAsync(call)).Select(move => new TopicPartition(move.Topic, move.Partition)), call.Cancellation);
+
+    /// <summary>Sets the bytes a second that each node copies; without a rate there is no limit.</summary>
+    public static async Task<object> ThrottleAsync(ApiCall call)
+    {
+        long rate = call.Number("rate") ?? 0;
+        await call.Client.Cluster.ThrottleMovesAsync(rate, call.Cancellation);
+        return new { BytesPerSecond = rate };
+    }
+
+    private static async Task<object> DescribeAsync(ApiCall call, MovePlan plan) => new
+    {
+        plan.Moves,
+        plan.Nodes,
+        plan.BytesToCopy,
+        RemovesReplicas = plan.Moves.Any(MoveWarnings.RemovesReplicas),
+        Warnings = await MoveWarnings.DescribeAsync(call.Client, plan, call.Cancellation),
+    };
+
+    private static async Task<MovePlan> PlanMovesAsync(ApiCall call)
     {
         (string? topic, int? partition, int[] nodes, int replicas) = await call.Exchange.ReadAsync<PlanRequest>();
         if (nodes.Length == 0)
@@ -48,27 +79,6 @@ internal static class ReassignmentsApi
         IEnumerable<int> partitions = partition is { } one ? [one] : Enumerable.Range(0, count);
         return await call.Client.Cluster.ReassignAsync(
             MoveTargets.Of(partitions.Select(p => (topic, p)), nodes, replicas), validateOnly: true, call.Cancellation);
-    }
-
-    /// <summary>Starts the moves that the user saw in the plan.</summary>
-    public static async Task<object> StartAsync(ApiCall call) =>
-        await call.Client.Cluster.ReassignAsync(await ReadMovesAsync(call), validateOnly: false, call.Cancellation);
-
-    /// <summary>Cancels the moves that the user saw, and none that have started since.</summary>
-    public static async Task<object> CancelAsync(ApiCall call) => await call.Client.Cluster.CancelMovesAsync(
-        (await ReadMovesAsync(call)).Select(move => new TopicPartition(move.Topic, move.Partition)), call.Cancellation);
-
-    public static async Task<object> ThrottleAsync(ApiCall call)
-    {
-        string text = call.Text("rate") ?? "off";
-        long rate = MoveText.ParseRate(text.Replace(" ", "", StringComparison.Ordinal))
-            ?? throw new ArgumentException($"the throttle {ShownValue.Of(text)} is not a rate above 0; write it like 50MiB/s, or off");
-        if (call.Text("plan") is null)
-        {
-            await call.Client.Cluster.ThrottleMovesAsync(rate, call.Cancellation);
-        }
-
-        return new { BytesPerSecond = rate };
     }
 
     private static async Task<WantedNodes[]> ReadMovesAsync(ApiCall call) =>

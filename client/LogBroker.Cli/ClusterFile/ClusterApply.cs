@@ -59,11 +59,7 @@ internal sealed class ClusterApply
             ChangeConfirmation.DiffLine(context, sign, OutputText.EscapeControlChars($"{change.Kind} {change.Name}{detail}"));
         }
 
-        foreach (string loss in plan.Losses)
-        {
-            ChangeConfirmation.DiffLine(context, '-', "deletes " + OutputText.EscapeControlChars(loss));
-        }
-
+        ChangeConfirmation.Show(context, new SettingsPlan(plan.Losses, plan.Warnings));
         foreach (string note in plan.Notes)
         {
             context.Info("note: " + OutputText.EscapeControlChars(note));
@@ -132,7 +128,7 @@ internal sealed class ClusterApply
 
         await using LogBrokerClient client = context.CreateClient();
         await using var survey = new TopicSurvey(client, context.CreateQuickClient());
-        var planner = new ClusterPlanner(client, survey, prune, problems, context.Host.Time);
+        var planner = new ClusterPlanner(client, survey, prune, problems);
         ClusterPlan plan = await planner.PlanAsync(file, validates: !isCheck, ct);
         if (!isCheck)
         {

@@ -24,6 +24,25 @@ internal sealed class ChangeConfirmation
         });
     }
 
+    /// <summary>Writes what a change of settings deletes, and its warnings.</summary>
+    public static void Show(CommandContext context, SettingsPlan plan)
+    {
+        foreach (string deletion in plan.Deletions)
+        {
+            DiffLine(context, '-', "deletes " + OutputText.EscapeControlChars(deletion));
+        }
+
+        Warn(context, plan.Warnings);
+    }
+
+    public static void Warn(CommandContext context, IEnumerable<string> warnings)
+    {
+        foreach (string warning in warnings)
+        {
+            context.Info("warning: " + OutputText.EscapeControlChars(warning));
+        }
+    }
+
     /// <summary>Writes the configuration diff. Returns whether anything differs.</summary>
     public static bool ConfigDiff(CommandContext context, TopicDescription before, TopicDescription after)
     {

@@ -104,10 +104,7 @@ internal static class ClusterConfigCommands
         string more = plan.TopicsTotal > named.Length ? $" and {plan.TopicsTotal - named.Length} more" : "";
         string names = named.Length > 0 ? $": {string.Join(", ", named)}{more}" : "";
         context.Info($"affects {HumanSize.Counted(plan.TopicsTotal, "topic")}{names}");
-        foreach (string line in await DueDeletions.DescribeAsync(client, plan, context.Host.Time.GetUtcNow(), ct))
-        {
-            ChangeConfirmation.DiffLine(context, '-', line);
-        }
+        ChangeConfirmation.Show(context, await SettingsPlan.OfDefaultsAsync(client, plan, ct));
     }
 
     private static OutputRecord ToRecord(ClusterDefault entry) =>

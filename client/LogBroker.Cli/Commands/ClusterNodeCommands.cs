@@ -119,6 +119,7 @@ internal static class ClusterNodeCommands
             await using LogBrokerClient client = context.CreateClient();
             MovePlan plan = await change(client.Cluster, true);
             ShowChange(context, node, plan);
+            ChangeConfirmation.Warn(context, await MoveWarnings.DescribeAsync(client, plan, ct));
             if (context.Arguments.GetValue(Change.DryRun))
             {
                 context.ReportResult(Record(context, node, plan, isApplied: false, isRemoved: false), "nothing was changed (dry run)");

@@ -125,7 +125,7 @@ internal static class QueueChangeCommands
                 {
                     try
                     {
-                        ChangeConfirmation.DiffLine(context, '-', await PreviewDeletionAsync(client, name, ct));
+                        ChangeConfirmation.DiffLine(context, '-', await DeletionPlan.OfQueueAsync(client, name, ct));
                         found.Add(name);
                     }
                     catch (LogBrokerException e) when (e.Reason == ErrorCode.UnknownQueue && context.Arguments.GetValue(ifExists))
@@ -157,16 +157,6 @@ internal static class QueueChangeCommands
                 return ExitCode.Ok;
             },
         };
-    }
-
-    /// <summary>Lets the broker check a queue's deletion, and describes what is deleted with it.</summary>
-    public static async Task<string> PreviewDeletionAsync(LogBrokerClient client, string name, CancellationToken ct)
-    {
-        await client.Queues.DeleteAsync(name, validateOnly: true, ct);
-        QueueDescription queue = await client.Queues.DescribeAsync(name, ct);
-        string left = HumanSize.Counted(queue.Total.Unfinished, "unfinished record");
-        string workers = HumanSize.Counted(queue.Workers.Count, "worker");
-        return $"queue {name}: {(queue.IsComplete ? "" : "at least ")}{left}, {workers}";
     }
 
     private static async Task<ExitCode> AlterAsync(

@@ -50,11 +50,17 @@ internal sealed class QueueRedriveCommand
             throw CliException.Usage("--offset needs one partition", "add --partition N");
         }
 
-        bool IsChosen(QueueDeadLetter dead) => isInPartitions(dead) && (offset is null || dead.Letter.Offset == offset);
-        var earlier = new EarlierLetters(context, _includeEarlier);
-        long count = await earlier.ReadAsync(client, queue.Name, IsChosen, ct)
-            .Take(int.CreateSaturating(arguments.GetValue(_count) ?? int.MaxValue)).LongCountAsync(ct);
-        earlier.ReportSkipped();
+        var options = new RedriveOptions
+        {
+            Copy = arguments.GetValue(_copy),
+            IncludeEarlierQueues = arguments.GetValue(_includeEarlier),
+            Filter = dead => isInPartitions(dead) && (offset is null || dead.Letter.Offset == offset),
+        };
+
+        // The count is part of the command's output, so it has no time limit.
+        (long count, long skipped, _) = await RedrivePlan.CreateAsync(
+            client, queue.Name, options, arguments.GetValue(_count) ?? long.MaxValue, Timeout.InfiniteTimeSpan, ct);
+        EarlierLetters.ReportSkipped(context, _includeEarlier, skipped);
         string what = $"{HumanSize.Counted(count, "dead letter")} of queue {queue.Name}";
         if (count == 0 && offset is not null)
         {
@@ -66,22 +72,15 @@ internal sealed class QueueRedriveCommand
         if (count == 0 || arguments.GetValue(_change.DryRun))
         {
             string message = count == 0 ? "no dead letters to redrive" : $"would redrive {what}; nothing was changed (dry run)";
-            context.ReportResult(RecordOf(count, new RedriveResult(0, 0, 0, 0) { OfEarlierQueues = earlier.Skipped }), message);
+            context.ReportResult(RecordOf(count, new RedriveResult(0, 0, 0, 0) { OfEarlierQueues = skipped }), message);
             return ExitCode.Ok;
         }
 
         await context.ConfirmAsync(arguments.GetValue(_change.Yes), $"redrive {what}?", ct);
-        long left = count;
-        var options = new RedriveOptions
-        {
-            Copy = arguments.GetValue(_copy),
-            IncludeEarlierQueues = earlier.AreIncluded,
-            Filter = dead => IsChosen(dead) && left-- > 0,
-        };
         await using CancellationTokenRegistration notice =
             ct.Register(() => context.Info("interrupted: the same command continues, and may redrive some records again"));
-        RedriveResult result = await client.Queues.RedriveAsync(queue.Name, options, ct);
-        return Report(context, count, result with { OfEarlierQueues = earlier.Skipped }, options.Copy);
+        RedriveResult result = await client.Queues.RedriveAsync(queue.Name, RedrivePlan.Limit(options, count), ct);
+        return Report(context, count, result with { OfEarlierQueues = skipped }, options.Copy);
     }
 
     private static ExitCode Report(CommandContext context, long count, RedriveResult result, bool copies)

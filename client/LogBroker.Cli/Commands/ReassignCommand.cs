@@ -58,9 +58,13 @@ internal sealed class ReassignCommand
         MovePlan? balanced = to is null ? await client.Cluster.PlanMovesAsync(topics, replicas, ct) : null;
         WantedNodes[] wanted = balanced is not null
             ? [.. balanced.Wanted] : await TargetsAsync(client, topics, partitions, to!, replicas, ct);
-        MovePlan plan = balanced is not null && (!isApplied || wanted.Length == 0)
-            ? balanced
-            : await client.Cluster.ReassignAsync(wanted, validateOnly: !isApplied, ct);
+        MovePlan plan = balanced ?? await client.Cluster.ReassignAsync(wanted, validateOnly: true, ct);
+        ChangeConfirmation.Warn(context, await MoveWarnings.DescribeAsync(client, plan, ct));
+        if (isApplied && wanted.Length > 0)
+        {
+            plan = await client.Cluster.ReassignAsync(wanted, validateOnly: false, ct);
+        }
+
         context.Output.Single(MoveRecords.Plan(plan, isApplied, context.Format));
         context.Host.Stdout.Flush();
         if (!given.GetValue(_wait))

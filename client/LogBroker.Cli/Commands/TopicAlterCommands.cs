@@ -38,6 +38,7 @@ internal static class TopicAlterCommands
                 TopicDescription before = await client.Topics.GetAsync(topic, ct);
                 TopicDescription planned = await client.Topics.UpdateAsync(topic, values, keys, validateOnly: true, ct);
                 bool differs = ChangeConfirmation.ConfigDiff(context, before, planned) || EnablesRecompression(context, before, planned);
+                ChangeConfirmation.Show(context, await SettingsPlan.OfTopicAsync(client, before, planned, ct));
                 await MessageSizeWarning.WriteAsync(context, client, values, ct);
                 if (!differs || context.Arguments.GetValue(change.DryRun))
                 {
@@ -105,7 +106,7 @@ internal static class TopicAlterCommands
                 TopicDescription planned = await client.Topics.AddPartitionsAsync(topic, partitions, validateOnly: true, ct);
                 ChangeConfirmation.DiffLine(context, '-', $"partitions={before.Partitions.Count}");
                 ChangeConfirmation.DiffLine(context, '+', $"partitions={partitions}");
-                await TopicQueues.WarnOfNewPartitionsAsync(context, client, topic, ct);
+                ChangeConfirmation.Warn(context, await NewPartitionsPlan.WarningsAsync(client, before, planned, ct));
                 if (context.Arguments.GetValue(change.DryRun))
                 {
                     context.ReportResult(TopicRecords.Details(planned), "nothing was changed (dry run)");

@@ -54,6 +54,7 @@ internal static class TopicDeleteCommands
                     return ExitCode.Ok;
                 }
 
+                ChangeConfirmation.Warn(context, await TrimmedRange.WarningsAsync(client, described, ranges, ct));
                 if (context.Arguments.GetValue(change.DryRun))
                 {
                     WriteTrimmed(
@@ -110,10 +111,10 @@ internal static class TopicDeleteCommands
                 bool isDry = context.Arguments.GetValue(change.DryRun);
                 foreach (TopicDescription topic in found)
                 {
-                    ChangeConfirmation.DiffLine(context, '-', Contents(topic));
+                    ChangeConfirmation.DiffLine(context, '-', DeletionPlan.ContentsOf(topic));
                 }
 
-                await TopicQueues.WarnOfDeletionAsync(context, client, found.Select(topic => topic.Name), ct);
+                ChangeConfirmation.Warn(context, await DeletionPlan.WarningsAsync(client, found, ct));
                 if (!isDry && found.Count > 0)
                 {
                     string what = found.Count == 1 ? $"topic {found[0].Name}" : $"{found.Count} topics";
@@ -140,16 +141,6 @@ internal static class TopicDeleteCommands
                 return ExitCode.Ok;
             },
         };
-    }
-
-    /// <summary>Describes what is deleted with a topic.</summary>
-    public static string Contents(TopicDescription topic)
-    {
-        long records = topic.Partitions.Sum(p => p.Records);
-        long archived = topic.Partitions.Sum(p => p.ArchivedBytes);
-        return $"topic {topic.Name}: {HumanSize.Counted(topic.Partitions.Count, "partition")}, {HumanSize.Counted(records, "record")}, "
-            + HumanSize.Bytes(topic.Partitions.Sum(p => p.SizeBytes))
-            + (archived > 0 ? $", and {HumanSize.Bytes(archived)} in the archive" : "");
     }
 
     private static void WriteTrimmed(CommandContext context, string topic, IReadOnlyDictionary<int, long> logStarts, string message)

@@ -38,6 +38,7 @@ internal sealed record ConsumePlan
         }
         else if (from is not null)
         {
+            DurationText.RefuseCapitalM(from, "--from");
             if (!PositionRange.TryParse(from, out PositionRange range, time))
             {
                 ParsePosition(from, "--from", time);
@@ -63,13 +64,16 @@ internal sealed record ConsumePlan
 
     /// <summary>Reads one position.</summary>
     /// <exception cref="CliException">The text is not a position.</exception>
-    public static Position ParsePosition(string text, string option, TimeProvider time) =>
-        Position.TryParse(text, out Position position, time)
+    public static Position ParsePosition(string text, string option, TimeProvider time)
+    {
+        DurationText.RefuseCapitalM(text, option);
+        return Position.TryParse(text, out Position position, time)
             ? position
             : throw CliException.Usage(
                 $"{option}: '{text}' is not a position",
                 "expected start, end, an offset such as 47, +10 after the start, -10 before the end, @-1h, 2026-02-14 or "
                 + "'2026-02-14 08:30' (UTC; or with a zone: 2026-02-14T08:30+02:00)");
+    }
 
     /// <summary>Reads <c>-p 0 -p 2,4-6</c>; null when the option is absent.</summary>
     /// <exception cref="CliException">An entry is not a number or a range of numbers.</exception>

@@ -32,6 +32,7 @@ internal sealed class ScheduleOptions
             return source => source;
         }
 
+        DurationText.RefuseCapitalM(text, _deliverAt.Name);
         if (!Position.TryParse(text, out Position position, time) || position.Kind != PositionKind.Timestamp
             || position.Value < 0 || position.Value > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
         {

@@ -18,11 +18,13 @@ internal sealed class EarlierLetters(CommandContext context, Option<bool> includ
         LogBrokerClient client, string queue, Func<QueueDeadLetter, bool> isChosen, CancellationToken ct) =>
         client.Queues.ReadDeadLettersAsync(queue, includeEarlierQueues: true, ct).Where(isChosen).Where(Passes);
 
-    public void ReportSkipped()
+    public void ReportSkipped() => ReportSkipped(context, include, Skipped);
+
+    public static void ReportSkipped(CommandContext context, Option<bool> include, long skipped)
     {
-        if (Skipped > 0)
+        if (skipped > 0)
         {
-            context.Info($"skipped {HumanSize.Counted(Skipped, "dead letter")} of a deleted queue that had the same name; "
+            context.Info($"skipped {HumanSize.Counted(skipped, "dead letter")} of a deleted queue that had the same name; "
                 + $"{include.Name} includes them");
         }
     }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using LogBroker.Client;
 using LogBroker.Protocol;
 
@@ -7,24 +6,22 @@ namespace LogBroker.Cli;
 /// <summary>Warns where retention does not wait for queues (Q20 in docs/internals/queues.md).</summary>
 internal static class QueueRetention
 {
-    public const string Key = "retention.queues";
-    public const string Wait = "wait";
-
-    private const string TimeKey = "retention.ms";
+    public const string Key = TopicSettings.QueuesKey;
+    public const string Wait = TopicSettings.Wait;
 
     /// <summary>Warns if a topic can delete records that a queue has not finished. Says nothing if its settings cannot be read.</summary>
     public static async Task WarnAsync(CommandContext context, LogBrokerClient client, IEnumerable<string> topics, CancellationToken ct)
     {
         foreach (string topic in topics)
         {
-            IReadOnlyList<TopicConfigEntry> config = (await FindAsync(client, topic, ct))?.Config ?? [];
-            if (await FindLossAsync(client, topic, config, ct) is { } reason)
+            var settings = new TopicSettings((await FindAsync(client, topic, ct))?.Config ?? []);
+            if (await FindLossAsync(client, topic, settings, ct) is { } reason)
             {
                 context.Info($"warning: the retention of topic {topic} can delete records that a queue has not finished, because "
-                    + $"{reason}; prevent that with: logbroker topic alter {topic} --set {Key}={Wait}");
+                    + $"{OutputText.EscapeControlChars(reason)}; prevent that with: logbroker topic alter {topic} --set {Key}={Wait}");
             }
 
-            if (HasPolicy(config, "compact"))
+            if (settings.Compacts)
             {
                 context.Info($"warning: topic {topic} is compacted, so the queue may miss a record whose key is written again");
             }
@@ -37,13 +34,14 @@ internal static class QueueRetention
         try
         {
             await using LogBrokerClient client = context.CreateQuickClient();
-            IReadOnlyList<TopicConfigEntry> config = (await client.Topics.GetAsync(topic, ct)).Config;
-            if (!MayDeleteJobs(config) || LimitOf(config, TimeKey) is not { } retentionMs || retentionMs > delay.TotalMilliseconds)
+            var settings = new TopicSettings((await client.Topics.GetAsync(topic, ct)).Config);
+            if (settings.RetentionMs is not { } retentionMs || retentionMs > delay.TotalMilliseconds || settings.ValueOf(Key) == Wait)
             {
                 return;
             }
 
-            if (WhyTimeLimitDoesNotWait(config) is null && await QueuesOf(client, topic, ct).AnyAsync(HasDeadLetterTopic, ct))
+            if (settings.WhyJobsCanExpire(null) is null
+                && await QueuesOf(client, topic, ct).AnyAsync(queue => settings.WhyJobsCanExpire(queue) is null, ct))
             {
                 return;
             }
@@ -70,60 +68,18 @@ internal static class QueueRetention
         }
     }
 
-    private static async Task<string?> FindLossAsync(
-        LogBrokerClient client, string topic, IReadOnlyList<TopicConfigEntry> config, CancellationToken ct)
+    private static async Task<string?> FindLossAsync(LogBrokerClient client, string topic, TopicSettings settings, CancellationToken ct)
     {
-        if (!MayDeleteJobs(config))
-        {
-            return null;
-        }
-
-        if (LimitOf(config, "retention.bytes") is not null)
-        {
-            return "it has a size limit";
-        }
-
-        if (LimitOf(config, TimeKey) is null)
-        {
-            return null;
-        }
-
-        if (WhyTimeLimitDoesNotWait(config) is { } reason)
+        if (settings.WhyJobsCanBeDeleted(null) is { } reason)
         {
             return reason;
         }
 
-        QueueDefinition? dropping = await QueuesOf(client, topic, ct).FirstOrDefaultAsync(queue => !HasDeadLetterTopic(queue), ct);
-        return dropping is null ? null : $"queue {OutputText.EscapeControlChars(dropping.Name)} has no dead-letter topic";
-    }
-
-    private static string? WhyTimeLimitDoesNotWait(IReadOnlyList<TopicConfigEntry> config)
-    {
-        if (ValueOf(config, Key) == "ignore")
-        {
-            return $"it has {Key}=ignore";
-        }
-
-        bool isOwn = config.Any(entry => entry is { Key: TimeKey, Origin: ConfigOrigin.Topic });
-        return isOwn && ValueOf(config, "retention.ms.inherited") != "true" ? "it has a time limit of its own" : null;
+        return settings.RetentionMs is null
+            ? null
+            : await QueuesOf(client, topic, ct).Select(settings.WhyJobsCanExpire).FirstOrDefaultAsync(why => why is not null, ct);
     }
 
     private static IAsyncEnumerable<QueueDefinition> QueuesOf(LogBrokerClient client, string topic, CancellationToken ct) =>
         client.Queues.ListAsync(ct).Where(queue => queue.Topics.Contains(topic));
-
-    /// <summary>The setting is missing if the caller may not describe that topic.</summary>
-    private static bool HasDeadLetterTopic(QueueDefinition queue) => queue.ValueOf(QueueSetting.DeadLetterTopic) != "";
-
-    /// <summary>A caller who may not describe the topic's configuration gets only its policy, so no limit is found.</summary>
-    private static bool MayDeleteJobs(IReadOnlyList<TopicConfigEntry> config) =>
-        HasPolicy(config, "delete") && ValueOf(config, Key) != Wait;
-
-    private static bool HasPolicy(IReadOnlyList<TopicConfigEntry> config, string policy) =>
-        ValueOf(config, "cleanup.policy")?.Contains(policy, StringComparison.Ordinal) == true;
-
-    private static long? LimitOf(IReadOnlyList<TopicConfigEntry> config, string key) =>
-        long.TryParse(ValueOf(config, key), CultureInfo.InvariantCulture, out long limit) && limit >= 0 ? limit : null;
-
-    private static string? ValueOf(IReadOnlyList<TopicConfigEntry> config, string key) =>
-        config.FirstOrDefault(entry => entry.Key == key)?.Value;
 }

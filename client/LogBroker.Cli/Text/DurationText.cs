@@ -12,6 +12,7 @@ internal static class DurationText
     /// <exception cref="CliException">It is not a positive duration, or too long.</exception>
     public static TimeSpan Parse(string text, string option)
     {
+        RefuseCapitalM(text, option);
         if (!HumanUnits.TryParseMilliseconds(text, 1_000, out long ms) || ms <= 0)
         {
             throw CliException.Usage(
@@ -22,5 +23,14 @@ internal static class DurationText
         return ms < MsMax
             ? TimeSpan.FromMilliseconds(ms)
             : throw CliException.Usage($"{option}: '{text}' is too long", $"a duration may be at most {WholeDaysMax}d, about 31 years");
+    }
+
+    /// <exception cref="CliException">The duration or position has the unit M.</exception>
+    public static void RefuseCapitalM(string text, string option)
+    {
+        if (AmbiguousDuration.ProblemOf(text) is { } problem)
+        {
+            throw CliException.Usage($"{option}: {problem}", AmbiguousDuration.Hint);
+        }
     }
 }

@@ -4,7 +4,7 @@ namespace LogBroker.Cli;
 internal static class KeyValuePairs
 {
     /// <summary>Reads <c>key=value</c> pairs.</summary>
-    /// <exception cref="CliException">A pair has no equals sign, or a key is repeated.</exception>
+    /// <exception cref="CliException">A pair has no equals sign, a key is repeated, or a duration has the unit M.</exception>
     public static Dictionary<string, string> Parse(IEnumerable<string> pairs, string option, string example = "retention.ms=86400000")
     {
         var parsed = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -16,7 +16,14 @@ internal static class KeyValuePairs
                 throw CliException.Usage($"{option}: '{pair}' is not KEY=VALUE", $"for example {example}");
             }
 
-            if (!parsed.TryAdd(pair[..equals].Trim(), pair[(equals + 1)..].Trim()))
+            string key = pair[..equals].Trim();
+            string value = pair[(equals + 1)..].Trim();
+            if (AmbiguousDuration.ProblemOfSetting(key, value) is { } problem)
+            {
+                throw CliException.Usage(problem, AmbiguousDuration.Hint);
+            }
+
+            if (!parsed.TryAdd(key, value))
             {
                 throw CliException.Usage($"{option}: {pair[..equals]} is given twice");
             }

@@ -101,6 +101,8 @@ public sealed class LimitTests(Shop shop)
     {
         public string Key => Name;
 
+        public IUserAccess Access => throw new NotSupportedException();
+
         public int NodeId => 1;
 
         public string Version => "1";

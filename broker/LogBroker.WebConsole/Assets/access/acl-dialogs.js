@@ -3,7 +3,7 @@ import { ask } from '../shared/api.js';
 import { fill, h } from '../shared/dom.js';
 import { capital, counted } from '../shared/format.js';
 import { check, confirm, field, input, notice, select, table } from '../shared/widgets.js';
-import { resources, sentenceOf, userOf } from './rules.js';
+import { changingAccess, resources, sentenceOf, userOf } from './rules.js';
 
 /** @typedef {import('./rules.js').Rule} Rule */
 /** @typedef {import('../shared/widgets.js').Step} Step */
@@ -11,7 +11,7 @@ import { resources, sentenceOf, userOf } from './rules.js';
 /** @typedef {{ resource: string, operations: string[], producer: string[], consumer: string[] }} Choices */
 
 /** @type {(add: Rule[], remove: Rule[], warning: string | null, changed: Changed) => Step} */
-function plan(add, remove, warning, changed) {
+function planStep(add, remove, warning, changed) {
     const kept = new Set(add.map(sentenceOf));
     const lines = [...[...kept].map(text => ['Add', text]), ...remove.map(sentenceOf).filter(t => !kept.has(t)).map(t => ['Delete', t])];
     const cell = (/** @type {number} */ i) => (/** @type {string[]} */ line) => line[i];
@@ -26,8 +26,9 @@ function plan(add, remove, warning, changed) {
         verb,
         isDangerous: !add.length,
         async act() {
-            await ask('POST acls', {}, { body: { add, delete: remove } });
+            const { deleted } = await ask('POST acls', {}, { body: { add, delete: remove } });
             await changed();
+            if (!add.length && !deleted) throw new Error('Nothing was deleted, because this ACL no longer exists.');
             return `${verb.replace(/e?$/, 'ed')} ${acls}`;
         },
     };
@@ -78,13 +79,12 @@ function form(choices, user, old, changed) {
             h('div.pair', field('Resource', resource), field('Match', pattern)),
             field('Name', name), operations,
             h('div.pair', field('Host', input({ name: 'host', value: given.host === '*' ? '' : given.host, placeholder: 'any' }),
-                'With a host, the user cannot sign in to the console.'), groupField),
+                'An IP address. The ACL applies only to clients at that address, and to browsers that sign in from it.'), groupField),
         ],
-        verb: 'Show the plan',
-        async act(values) {
+        async plan(values) {
             const add = rulesOf(values, [...operations.querySelectorAll(':checked')].map(box => box.value));
             const planned = await ask('POST acl-plan', {}, { body: { add, delete: [] } });
-            return plan(planned.add, old ? [old] : [], planned.warning, changed);
+            return planStep(planned.add, old ? [old] : [], planned.warning, changed);
         },
     };
 }
@@ -96,9 +96,9 @@ export const addAcl = (user, changed) =>
 /** @type {(rule: Rule, changed: Changed) => unknown} */
 export function aclActions(rule, changed) {
     const load = async () => form(await ask('GET acl-choices'), userOf(rule), rule, changed);
+    const change = () => confirm({ title: 'Change an ACL', load });
+    const remove = () => confirm(planStep([], [rule], null, changed));
     return h('div.actions',
-        h('button.small', { 'aria-label': `Change ${sentenceOf(rule)}`, onclick: () => confirm({ title: 'Change an ACL', load }) },
-            'Change…'),
-        h('button.small.caution', { 'aria-label': `Delete ${sentenceOf(rule)}`, onclick: () => confirm(plan([], [rule], null, changed)) },
-            'Delete…'));
+        changingAccess(h('button.small', { 'aria-label': `Change ${sentenceOf(rule)}`, onclick: change }, 'Change…')),
+        changingAccess(h('button.small.caution', { 'aria-label': `Delete ${sentenceOf(rule)}`, onclick: remove }, 'Delete…')));
 }

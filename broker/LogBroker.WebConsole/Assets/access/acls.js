@@ -5,7 +5,7 @@ import { capital } from '../shared/format.js';
 import { list } from '../shared/list.js';
 import { empty, refreshed } from '../shared/widgets.js';
 import { aclActions, addAcl } from './acl-dialogs.js';
-import { accessHeading, notEnforced, permissionOf, resourceOf, sentenceOf, userLink, userOf } from './rules.js';
+import { accessHeading, changingAccess, notEnforced, permissionOf, resourceOf, sentenceOf, userLink, userOf } from './rules.js';
 
 /** @typedef {import('./rules.js').Rule} Rule */
 
@@ -29,6 +29,6 @@ export function aclsView(context) {
     const none = () => empty('No ACLs yet', 'Anything that no ACL allows is denied, except to super users.');
     const acls = list({ noun: 'ACL', columns: aclColumns(reload), text: sentenceOf, none });
     const view = refreshed(signal, () => ask('GET acls', {}, { signal }), acls.of);
-    const add = h('button.primary', { onclick: () => addAcl('', reload) }, icon('plus'), 'New ACL');
+    const add = changingAccess(h('button.primary', { onclick: () => addAcl('', reload) }, icon('plus'), 'New ACL'));
     return [accessHeading('acls', add), notEnforced(context), view];
 }

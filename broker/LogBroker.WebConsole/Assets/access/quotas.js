@@ -3,6 +3,8 @@ import { ask } from '../shared/api.js';
 import { h, icon } from '../shared/dom.js';
 import { capital } from '../shared/format.js';
 import { list } from '../shared/list.js';
+import { onCluster, permitted } from '../shared/permissions.js';
+import { sizeField } from '../shared/quantities.js';
 import { confirm, empty, field, input, notice, refreshed, table } from '../shared/widgets.js';
 import { accessHeading } from './rules.js';
 
@@ -21,6 +23,12 @@ const keys = {
     max_connections: ['Open connections', '100'],
 };
 
+/** @param {string} key */
+const isByteRate = key => key.endsWith('_byte_rate');
+
+/** @param {HTMLElement} button */
+const changingQuotas = button => permitted(button, onCluster('alterConfigs'));
+
 /** @param {string} key Kafka's tools can store one more. */
 const titleOf = key => (key in keys ? keys[key][0] : key);
 
@@ -32,11 +40,11 @@ const entityText = entity => parts.filter(([key]) => entity[key] !== null)
 const changeColumns = [['Limit', one => titleOf(one.key)], ['Now', one => one.before || 'none'], ['Then', one => one.after || 'none']];
 
 /** @type {(entity: Entity, limits: Record<string, string>, changed: Changed) => Promise<import('../shared/widgets.js').Step>} */
-async function plan(entity, limits, changed) {
+async function planStep(entity, limits, changed) {
     const body = { ...entity, limits };
 
-    /** @type {{ changes: Change[], warning: string | null }} */
-    const { changes, warning } = await ask('POST quota-plan', {}, { body });
+    /** @type {{ changes: Change[], now: unknown, warning: string | null }} */
+    const { changes, now, warning } = await ask('POST quota-plan', {}, { body });
     if (!changes.length) throw new Error('No limit would change.');
     const onlyRemoves = changes.every(one => !one.after);
     return {
@@ -45,6 +53,7 @@ async function plan(entity, limits, changed) {
             h('p', 'Each node enforces a quota separately. The most specific quota wins.')],
         verb: onlyRemoves ? 'Remove limits' : 'Set limits',
         isDangerous: onlyRemoves,
+        replaces: now,
         async act() {
             await ask('POST quota', {}, { body });
             await changed();
@@ -62,21 +71,30 @@ function entityOf(values) {
 
 /** @type {(old: Quota | null, changed: Changed) => void} */
 function edit(old, changed) {
-    const shown = (/** @type {string} */ key) => (old && old.limits[key] ? old.limits[key].text : '');
+    /** @param {string} key */
+    function shown(key) {
+        if (!old || !old.limits[key]) return '';
+        return isByteRate(key) ? `${Math.round(old.limits[key].value)}` : old.limits[key].text;
+    }
+
+    /** @type {(entry: [string, [string, string]]) => unknown} */
+    function limitField([name, [title, example]]) {
+        const options = { name, value: shown(name), placeholder: 'no limit' };
+        return isByteRate(name) ? sizeField(title, { ...options, isRate: true, hint: name })
+            : field(title, input(options), `${name}, as in ${example}`);
+    }
     confirm({
         title: old ? `Change the quota of ${entityText(old.entity)}` : 'New quota',
         content: [
             !old && [h('div.triple', parts.map(([name, title]) => field(capital(title), input({ name })))),
                 h('small', 'A user, a client id or both; or an IP address, for connections only. ',
                     '* is the default for each one without a quota.')],
-            h('div.pair', Object.entries(keys).map(([name, [title, example]]) =>
-                field(title, input({ name, value: shown(name), placeholder: 'no limit' }), `${name}, as in ${example}`))),
+            h('div.pair', Object.entries(keys).map(limitField)),
         ],
-        verb: 'Show the plan',
-        act(values) {
+        plan(values) {
             // A shown limit is rounded, so only edited ones are sent.
             const edited = Object.keys(keys).map(key => [key, values[key].trim()]).filter(([key, text]) => text !== shown(key));
-            return plan(old ? old.entity : entityOf(values), Object.fromEntries(edited), changed);
+            return planStep(old ? old.entity : entityOf(values), Object.fromEntries(edited), changed);
         },
     });
 }
@@ -89,10 +107,11 @@ export function quotaColumns(changed) {
     /** @param {Quota} quota */
     function actions(quota) {
         const name = entityText(quota.entity);
-        const load = () => plan(quota.entity, Object.fromEntries(Object.keys(quota.limits).map(key => [key, ''])), changed);
-        return h('div.actions', h('button.small', { 'aria-label': `Change ${name}`, onclick: () => edit(quota, changed) }, 'Change…'),
-            h('button.small.caution', { 'aria-label': `Delete ${name}`, onclick: () => confirm({ title: 'Delete a quota', load }) },
-                'Delete…'));
+        const load = () => planStep(quota.entity, Object.fromEntries(Object.keys(quota.limits).map(key => [key, ''])), changed);
+        const remove = () => confirm({ title: 'Delete a quota', load });
+        return h('div.actions',
+            changingQuotas(h('button.small', { 'aria-label': `Change ${name}`, onclick: () => edit(quota, changed) }, 'Change…')),
+            changingQuotas(h('button.small.caution', { 'aria-label': `Delete ${name}`, onclick: remove }, 'Delete…')));
     }
     return [
         ['Applies to', quota => capital(entityText(quota.entity)), 'name', quota => entityText(quota.entity)],
@@ -108,5 +127,6 @@ export function quotasView({ signal }) {
     const none = () => empty('No quotas', 'A quota limits the bytes, request time or connections of a user, a client id or an IP address.');
     const quotas = list({ noun: 'quota', columns: quotaColumns(reload), text: quota => entityText(quota.entity), none });
     const view = refreshed(signal, () => ask('GET quotas', {}, { signal }), quotas.of);
-    return [accessHeading('quotas', h('button.primary', { onclick: () => edit(null, reload) }, icon('plus'), 'New quota')), view];
+    const add = changingQuotas(h('button.primary', { onclick: () => edit(null, reload) }, icon('plus'), 'New quota'));
+    return [accessHeading('quotas', add), view];
 }

@@ -2,6 +2,7 @@
 import { withQuery } from '../shared/api.js';
 import { h } from '../shared/dom.js';
 import { capital } from '../shared/format.js';
+import { onCluster, permitted } from '../shared/permissions.js';
 import { badge, heading, links, notice } from '../shared/widgets.js';
 
 /**
@@ -44,6 +45,12 @@ export const permissionOf = rule => badge(rule.permission === 'allow' ? 'good' :
 /** @param {Rule} rule */
 export const sentenceOf = rule => `${capital(rule.permission)} ${userOf(rule) === '*' ? 'all users' : userOf(rule)}`
     + `${rule.host === '*' ? '' : ` from ${rule.host}`}: ${capital(rule.operation)} on ${resourceOf(rule)}`;
+
+/**
+ * For the buttons that change users and ACLs.
+ * @param {HTMLElement} button
+ */
+export const changingAccess = button => permitted(button, onCluster('alter'));
 
 /** @param {Context} context */
 export const notEnforced = ({ session }) => !session.methods.length

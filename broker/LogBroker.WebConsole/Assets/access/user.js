@@ -8,7 +8,7 @@ import { badge, heading, input, notice, refreshed, section, select, table } from
 import { addAcl } from './acl-dialogs.js';
 import { aclColumns } from './acls.js';
 import { quotaColumns } from './quotas.js';
-import { notEnforced, resources, resourceText, sentenceOf, userOf, userTitle } from './rules.js';
+import { changingAccess, notEnforced, resources, resourceText, sentenceOf, userOf, userTitle } from './rules.js';
 import { deleteUser, setPassword } from './users.js';
 
 /** @typedef {import('./rules.js').Rule} Rule */
@@ -105,9 +105,9 @@ export function userView(context) {
     const parameters = { user, resource: query.get('resource'), name: query.get('name') };
     const view = refreshed(signal, () => ask('GET user', parameters, { signal }), (/** @type {User} */ known) => {
         const own = known.acls.filter(rule => userOf(rule) === user).length;
-        update(actions, h('button', { onclick: () => addAcl(user, reload) }, icon('plus'), 'New ACL'),
-            user !== '*' && h('button', { onclick: () => setPassword(user) }, 'Set password…'),
-            known.hasPassword && h('button.caution', { onclick: () => deleteUser(user, own) }, 'Delete user…'));
+        update(actions, changingAccess(h('button', { onclick: () => addAcl(user, reload) }, icon('plus'), 'New ACL')),
+            user !== '*' && changingAccess(h('button', { onclick: () => setPassword(user) }, 'Set password…')),
+            known.hasPassword && changingAccess(h('button.caution', { onclick: () => deleteUser(user, own) }, 'Delete user…')));
         return [
             known.isSuperUser ? notice('note', h('strong', 'A super user may do everything. '), 'The configuration of the nodes names it, ',
                 'and no ACL limits it.') : permissions(known),

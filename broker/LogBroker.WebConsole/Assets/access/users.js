@@ -4,7 +4,7 @@ import { h, icon } from '../shared/dom.js';
 import { count, counted } from '../shared/format.js';
 import { list } from '../shared/list.js';
 import { confirm, empty, field, input, notice, refreshed } from '../shared/widgets.js';
-import { accessHeading, notEnforced, userLink, userTitle } from './rules.js';
+import { accessHeading, changingAccess, notEnforced, userLink, userTitle } from './rules.js';
 
 /** @typedef {{ name: string, hasPassword: boolean, acls: number, isSuperUser: boolean }} User */
 
@@ -29,18 +29,17 @@ export function setPassword(known) {
             field('Password', input({ name: 'password', type: 'password', required: true, autocomplete: 'new-password' }),
                 '8 to 1,024 bytes.'),
         ],
-        verb: 'Show the plan',
-        async act({ name: typed, password }) {
-            const name = known || typed.trim().replace(/^User:/i, '');
-            const { hasPassword, acls } = await ask('GET user', { user: name });
+        async plan({ name: typed, password }) {
+            const { name, hasPassword, acls } = await ask('POST user-plan', {}, { body: { name: known || typed.trim(), password } });
             return {
                 title: hasPassword ? `Replace the password of ${name}?` : `Create the user ${name}?`,
                 content: hasPassword
                     ? notice('warn', 'This user has a password. Connections and sessions that use it end within two seconds.')
-                    : h('p', acls.length ? `The user gets the permissions of ${counted(acls.length, 'existing ACL')}.`
+                    : h('p', acls ? `The user gets the permissions of ${counted(acls, 'existing ACL')}.`
                         : 'The user has no permissions until an ACL allows some.'),
                 verb: hasPassword ? 'Replace' : 'Create',
                 isDangerous: hasPassword,
+                replaces: hasPassword,
                 async act() {
                     await ask('POST user', {}, { body: { name, password } });
                     go(addressOf(name));
@@ -73,7 +72,8 @@ export function usersView(context) {
     const none = () => empty('No users yet', 'Users with a certificate or token are not stored. They appear here once an ACL names them.');
     const users = list({ noun: 'user', columns, text: user => userTitle(user.name), none });
     return [
-        accessHeading('access', h('button.primary', { onclick: () => setPassword('') }, icon('plus'), 'New user')), notEnforced(context),
+        accessHeading('access', changingAccess(h('button.primary', { onclick: () => setPassword('') }, icon('plus'), 'New user'))),
+        notEnforced(context),
         refreshed(signal, () => ask('GET users', {}, { signal }), users.of),
     ];
 }

@@ -2,8 +2,9 @@
 import { resetPlan } from '../groups/group-dialogs.js';
 import { ask, pause } from '../shared/api.js';
 import { h } from '../shared/dom.js';
-import { counted } from '../shared/format.js';
-import { confirm, notice } from '../shared/widgets.js';
+import { capital, counted } from '../shared/format.js';
+import { onGroup, onTopic, permitted } from '../shared/permissions.js';
+import { confirm, notice, warnings } from '../shared/widgets.js';
 
 /** @typedef {import('./letter.js').Place} Place */
 /** @typedef {{ topic: string, group: string, dead: string }} Source */
@@ -23,11 +24,19 @@ async function hasStarted(source, first) {
     return false;
 }
 
-/** @type {(group: string, original: Place) => unknown} */
-function otherClients(group, { topic, partition, offset }) {
-    const reset = () => confirm({ title: `Reset ${group}`, load: () => resetPlan(group, { topic, partition, to: offset }) });
-    return h('p.faint', 'Without such an application, stop the group and ', h('button.plain', { type: 'button', onclick: reset },
-        'reset it to the original…'), ' It then reads all later records of that partition again.');
+/** @param {Source} source */
+function otherClients(source) {
+    const { group, topic } = source;
+    async function load() {
+        const planned = await ask('GET reset-to-originals', source);
+        if (planned.changes.length) return resetPlan(group, planned);
+        const content = [h('p', 'No original was found that the group has passed.'), warnings(planned.notices.map(capital))];
+        return { title: 'Nothing to reset', content };
+    }
+    const reset = h('button.plain', { type: 'button', onclick: () => confirm({ title: `Reset ${group}`, load }) },
+        'reset it to the original…');
+    return h('p.faint', 'Without such an application, stop the group and ', permitted(reset, onGroup('read', group), onTopic('read', topic)),
+        ' In each partition, it then reads all records again from the first one that has a pending dead letter.');
 }
 
 /**
@@ -50,7 +59,7 @@ export function replay(place, origin, changed) {
                     'A record that fails again becomes a new dead letter.'),
                 h('p', 'The application of the group runs the replay. It needs ', h('code', 'AddLogBrokerReplay'), ' or ',
                     h('code', 'ReplayDeadLettersOnRequestAsync'), '.'),
-                otherClients(group, origin),
+                otherClients(source),
             ],
             verb: 'Replay',
             busy: 'Waiting for the application…',
@@ -62,7 +71,8 @@ export function replay(place, origin, changed) {
                 }
                 const left = (await ask('GET replay', source)).count;
                 if (changed) await changed();
-                return left ? `The replay has started. Pending, or failed again: ${counted(left, 'dead letter')}` : `Replayed ${letters}`;
+                if (!left) return `Replayed ${letters}`;
+                return { kind: 'note', text: `The replay has started. Pending, or failed again: ${counted(left, 'dead letter')}` };
             },
         };
     }

@@ -1,9 +1,9 @@
 // The dialogs that reset a group's offsets, or delete it.
 import { ask, go } from '../shared/api.js';
 import { h } from '../shared/dom.js';
-import { count, counted } from '../shared/format.js';
+import { capital, count, counted } from '../shared/format.js';
 import { positionHint, sentPosition } from '../shared/time-zone.js';
-import { confirm, field, input, notice, select, table } from '../shared/widgets.js';
+import { confirm, field, input, notice, select, table, warnings } from '../shared/widgets.js';
 
 /** @typedef {{ topic: string, partition: number }} Partition */
 /** @typedef {Partition & { before: number, after: number }} Change */
@@ -26,21 +26,20 @@ const planColumns = [
 
 /**
  * @param {string} group
- * @param {{ to: string | number, topic?: string, partition?: string | number }} target
+ * @param {{ changes: Change[], notices: string[] }} planned
  * @param {() => Promise<unknown>} [changed]
- * @returns {Promise<import('../shared/widgets.js').Step>}
+ * @returns {import('../shared/widgets.js').Step}
  */
-export async function resetPlan(group, target, changed) {
-    const { changes: plan, notices } = await ask('GET reset', { group, ...target });
-    if (!plan.length) throw new Error('The group has committed nothing. Choose a topic.');
+export function resetPlan(group, { changes: plan, notices }, changed) {
     return {
         title: `Reset ${group} like this?`,
         content: [
-            notices.map((/** @type {string} */ text) => notice('warn', `${text[0].toUpperCase()}${text.slice(1)}.`)),
+            warnings(notices.map(capital)),
             table('The plan', planColumns, plan),
         ],
         verb: 'Reset offsets',
         isDangerous: true,
+        replaces: plan.map(one => [nameOf(one), one.before]),
         async act() {
             await ask('POST reset', { group }, { body: plan });
             if (changed) await changed();
@@ -66,10 +65,11 @@ export function resetOffsets({ group, members, partitions }, changed) {
             field('To', input({ name: 'to', value: 'start', required: true }), positionHint()),
             field('In', select({ name: 'scope' }, [['', 'All its topics'], ...scopes])),
         ],
-        verb: 'Show the plan',
-        act({ to, scope }) {
+        async plan({ to, scope }) {
             const [topic, partition] = scope.split('/');
-            return resetPlan(group, { to: sentPosition(to), topic, partition }, changed);
+            const planned = await ask('GET reset', { group, to: sentPosition(to), topic, partition });
+            if (!planned.changes.length) throw new Error('The group has committed nothing. Choose a topic.');
+            return resetPlan(group, planned, changed);
         },
     });
 }

@@ -2,12 +2,16 @@
 import { ask } from '../shared/api.js';
 import { h } from '../shared/dom.js';
 import { count, counted } from '../shared/format.js';
+import { onGroup, permitted } from '../shared/permissions.js';
 import { confirm, field, input, notice, table } from '../shared/widgets.js';
 
-/** @typedef {{ topic: string, partition: number, skipped: number | null, left: number }} Partition */
+/** @typedef {{ topic: string, partition: number, start: number, skipped: number | null, left: number }} Partition */
+
+/** @param {Partition} one */
+const nameOf = one => `${one.topic}/${one.partition}`;
 
 /** @type {import('../shared/list.js').Column<Partition>[]} */
-const columns = [['Partition', one => `${one.topic}/${one.partition}`, 'name'], ['Skipped', one => count(one.skipped), 'number']];
+const columns = [['Partition', nameOf, 'name'], ['Skipped', one => count(one.skipped), 'number']];
 
 /**
  * Says which records a purge leaves; empty if there are none.
@@ -17,7 +21,7 @@ function leftText(partitions) {
     const blocked = partitions.filter(one => one.left > 0);
     if (!blocked.length) return '';
     const records = counted(blocked.reduce((sum, one) => sum + one.left, 0), 'record');
-    const places = blocked.length === 1 ? `${blocked[0].topic}/${blocked[0].partition}` : counted(blocked.length, 'partition');
+    const places = blocked.length === 1 ? nameOf(blocked[0]) : counted(blocked.length, 'partition');
     return `An open transaction keeps up to ${records} of ${places} in the queue. Purge again when it has ended.`;
 }
 
@@ -38,6 +42,7 @@ export function filterButton(queue, changed) {
                     'A query, as in search: header.type = refund and value.total > 100. Empty: all records.'),
             ],
             verb: 'Change',
+            replaces: definition.filter,
             /** @param {Record<string, string>} values */
             async act({ filter }) {
                 await ask('POST queue-filter', { queue }, { body: { filter } });
@@ -46,7 +51,8 @@ export function filterButton(queue, changed) {
             },
         };
     }
-    return h('button', { onclick: () => confirm({ title: `The filter of ${queue}`, load }) }, 'Change filter…');
+    const onclick = () => confirm({ title: `The filter of ${queue}`, load });
+    return permitted(h('button', { onclick }, 'Change filter…'), onGroup('alterConfigs', queue));
 }
 
 /**
@@ -58,6 +64,7 @@ export function purgeButton(queue, changed) {
         /** @type {Partition[]} */
         const partitions = await ask('GET queue-purge', { queue });
         const total = partitions.reduce((sum, one) => sum + (one.skipped || 0), 0);
+        const starts = new Map(partitions.map(one => [nameOf(one), one.start]));
         const atLeast = partitions.some(one => one.skipped === null) ? 'at least ' : '';
         return {
             title: `Skip ${atLeast}${counted(total, 'unfinished record')} of ${queue}?`,
@@ -69,6 +76,11 @@ export function purgeButton(queue, changed) {
             ],
             verb: 'Purge',
             isDangerous: true,
+            replaces: partitions,
+
+            // Workers move the starts forward all the time, which only leaves less to skip.
+            hasChanged: (/** @type {Partition[]} */ now) =>
+                now.some(one => !starts.has(nameOf(one)) || one.start < Number(starts.get(nameOf(one)))),
             async act() {
                 const left = leftText(await ask('POST queue-purge', { queue }));
                 await changed();
@@ -77,5 +89,5 @@ export function purgeButton(queue, changed) {
             },
         };
     }
-    return h('button.caution', { onclick: () => confirm({ title: `Purge ${queue}`, load }) }, 'Purge…');
+    return permitted(h('button.caution', { onclick: () => confirm({ title: `Purge ${queue}`, load }) }, 'Purge…'), onGroup('read', queue));
 }

@@ -1,8 +1,8 @@
 // The dialog that plans a reassignment, and starts it.
 import { ask, go } from '../shared/api.js';
 import { h } from '../shared/dom.js';
-import { count, counted, size } from '../shared/format.js';
-import { confirm, field, input, table } from '../shared/widgets.js';
+import { capital, count, counted, size } from '../shared/format.js';
+import { confirm, field, input, table, warnings } from '../shared/widgets.js';
 
 /** @typedef {{ topic: string, partition: number, fromNodeIds: number[], toNodeIds: number[] }} Move */
 /** @typedef {{ replicas: number, leaders: number, sizeBytes: number }} Load */
@@ -31,6 +31,8 @@ const nodeColumns = [
 /** @type {import('../shared/list.js').Column<Move & { bytesToCopy: number }>[]} */
 const moveColumns = [['Partition', nameOf, 'name'], ['Nodes', nodesOf, 'nowrap'], ['To copy', move => size(move.bytesToCopy), 'number']];
 
+const alreadyThere = 'The partitions are on these nodes already.';
+
 /** @param {string} text */
 function nodeIdsOf(text) {
     const ids = text.split(/[\s,]+/).filter(Boolean);
@@ -38,33 +40,42 @@ function nodeIdsOf(text) {
     throw new Error(`The target nodes are "${text}". Write node ids with commas between them, as in 4, 5, 6.`);
 }
 
-/**
- * @param {Record<string, string>} values
- * @returns {Promise<import('../shared/widgets.js').Step>}
- */
+/** @typedef {{ moves: Move[], nodes: NodeShare[], bytesToCopy: number, removesReplicas: boolean, warnings: string[] }} Plan */
+
+/** @type {(planned: Plan, whyNothing: string) => import('../shared/widgets.js').Step} */
+function planStep(planned, whyNothing) {
+    const { moves, removesReplicas } = planned;
+    if (!moves.length) return { title: 'Nothing to move', content: h('p', whyNothing) };
+    const body = moves.map(targetOf);
+    const partitions = counted(moves.length, 'partition');
+    return {
+        title: removesReplicas ? `Move ${partitions}, and remove replicas?` : `Move ${partitions}, and copy ${size(planned.bytesToCopy)}?`,
+        content: [
+            warnings(planned.warnings.map(capital), removesReplicas ? 'bad' : 'warn'),
+            table('The plan', moveColumns, moves), table('The nodes before and after', nodeColumns, planned.nodes),
+            h('p', !planned.warnings.length && 'The partitions stay available while they move. ', 'A move can be cancelled until it is done.'),
+        ],
+        verb: removesReplicas ? 'Move and remove replicas' : 'Start moving',
+        isDangerous: removesReplicas,
+        replaces: [moves.map(move => [nameOf(move), move.fromNodeIds]), planned.warnings],
+
+        // Balancing depends on the sizes, so new records alone could give other moves.
+        planAgain: async () => planStep(await ask('POST reassignment-plan-again', {}, { body }), alreadyThere),
+        async act() {
+            await ask('POST reassignments', {}, { body });
+            go('/console/reassignments');
+            return `Moving ${partitions}`;
+        },
+    };
+}
+
+/** @param {Record<string, string>} values */
 async function plan(values) {
     const body = {
         topic: values.topic.trim() || null, partition: values.partition ? Number(values.partition) : null,
         nodes: nodeIdsOf(values.nodes), replicas: Number(values.replicas),
     };
-    const { moves, nodes, bytesToCopy } = await ask('POST reassignment-plan', {}, { body });
-    if (!moves.length) {
-        const reason = body.nodes.length ? 'The partitions are on these nodes already.' : 'The nodes are balanced already.';
-        return { title: 'Nothing to move', content: h('p', reason) };
-    }
-    return {
-        title: `Move ${counted(moves.length, 'partition')}, and copy ${size(bytesToCopy)}?`,
-        content: [
-            table('The plan', moveColumns, moves), table('The nodes before and after', nodeColumns, nodes),
-            h('p', 'The partitions stay available while they move. A move can be cancelled until it is done.'),
-        ],
-        verb: 'Start moving',
-        async act() {
-            await ask('POST reassignments', {}, { body: moves.map(targetOf) });
-            go('/console/reassignments');
-            return `Moving ${counted(moves.length, 'partition')}`;
-        },
-    };
+    return planStep(await ask('POST reassignment-plan', {}, { body }), body.nodes.length ? alreadyThere : 'The nodes are balanced already.');
 }
 
 /** @param {string} topic Empty for all. */
@@ -79,7 +90,6 @@ export function planReassignment(topic) {
             field('Replicas', input({ name: 'replicas', type: 'number', min: 1, max: 1000 }),
                 'Empty: one on each target node, or unchanged without target nodes.'),
         ],
-        verb: 'Show the plan',
-        act: plan,
+        plan,
     });
 }

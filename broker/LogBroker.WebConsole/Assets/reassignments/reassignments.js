@@ -3,7 +3,9 @@ import { ask, topicAddress } from '../shared/api.js';
 import { h, icon } from '../shared/dom.js';
 import { capital, counted, duration, size, unknown } from '../shared/format.js';
 import { list } from '../shared/list.js';
-import { badge, confirm, empty, field, heading, input, meter, notice, refreshed, table } from '../shared/widgets.js';
+import { onCluster, permitted } from '../shared/permissions.js';
+import { sizeField } from '../shared/quantities.js';
+import { badge, confirm, empty, heading, meter, notice, refreshed, table } from '../shared/widgets.js';
 import { nameOf, nodesOf, planReassignment, targetOf } from './plan.js';
 
 /**
@@ -42,6 +44,7 @@ function cancel(moves, changed) {
         async act() {
             const cancelled = await ask('DELETE reassignments', {}, { body: moves.map(targetOf) });
             await changed();
+            if (!cancelled.moves.length) throw new Error('Nothing was cancelled, because no such move is running any more.');
             return `Cancelled ${counted(cancelled.moves.length, 'move')}`;
         },
     });
@@ -49,28 +52,36 @@ function cancel(moves, changed) {
 
 /** @param {() => Promise<unknown>} changed */
 async function throttleForm(changed) {
-    const now = (await ask('GET reassignments')).throttleBytesPerSecond;
+    const current = async () => (await ask('GET reassignments')).throttleBytesPerSecond;
     const shown = (/** @type {number} */ rate) => (rate ? `${size(rate)}/s` : 'no limit');
+    const hint = `Empty: no limit. Now: ${shown(await current())}.`;
     return {
         title: 'Throttle reassignments',
-        content: field('Copy rate of each node', input({ name: 'rate', placeholder: 'no limit' }), `As in 50MiB/s. Now: ${shown(now)}.`),
-        verb: 'Show the plan',
-        async act(/** @type {Record<string, string>} */ { rate }) {
-            const { bytesPerSecond } = await ask('POST throttle', { rate, plan: true });
+        content: sizeField('Copy rate of each node', { name: 'rate', isRate: true, placeholder: 'no limit', hint }),
+        async plan(/** @type {Record<string, string>} */ { rate }) {
+            if (rate === '0') throw new Error('The rate must be above 0. Leave it empty for no limit.');
+            const now = await current();
             return {
-                title: `Change the throttle from ${shown(now)} to ${shown(bytesPerSecond)}?`,
+                title: `Change the throttle from ${shown(now)} to ${shown(Number(rate))}?`,
                 content: h('p', 'It applies to running and later moves. ',
                     'A partition that is written faster than this never finishes moving.'),
                 verb: 'Set the throttle',
+                replaces: now,
                 async act() {
                     await ask('POST throttle', { rate });
                     await changed();
-                    return `Throttle: ${shown(bytesPerSecond)}`;
+                    return `Throttle: ${shown(Number(rate))}`;
                 },
             };
         },
     };
 }
+
+/** @param {Move} move */
+const stateOf = move => [badge(kinds[move.state] || 'note', capital(move.state)), h('small', move.reason)];
+
+/** @param {HTMLElement} button */
+const altering = button => permitted(button, onCluster('alter'));
 
 /** @param {{ signal: AbortSignal }} context */
 export function reassignmentsView({ signal }) {
@@ -78,12 +89,14 @@ export function reassignmentsView({ signal }) {
 
     /** @type {import('../shared/list.js').Column<Move>[]} */
     const columns = [
-        ['Partition', move => h('a', { href: topicAddress(move.topic, 'partitions') }, nameOf(move)), 'name', nameOf],
+        ['Partition', move => [h('a', { href: topicAddress(move.topic, 'partitions') }, nameOf(move)), h('div.narrow', stateOf(move))],
+            'name', nameOf],
         ['Nodes', nodesOf, 'nowrap.wide'],
-        ['State', move => [badge(kinds[move.state] || 'note', capital(move.state)), h('small.wide', move.reason)], 'wide', move => move.state],
+        ['State', stateOf, 'wide', move => move.state],
         ['Progress', progress, 'number', move => move.bytesLeft],
         ['Action', move => !move.hasEnded
-            && h('button.small', { 'aria-label': `Cancel ${nameOf(move)}`, onclick: () => cancel([move], reload) }, 'Cancel…'), 'number'],
+            && altering(h('button.small', { 'aria-label': `Cancel ${nameOf(move)}`, onclick: () => cancel([move], reload) }, 'Cancel…')),
+        'number'],
     ];
     const none = () => empty('No partition is moving', 'A reassignment balances the nodes, or puts a topic on the nodes that you choose.');
     const moves = list({ noun: 'move', columns, text: nameOf, none });
@@ -93,13 +106,14 @@ export function reassignmentsView({ signal }) {
         return [
             h('div', (open.length > 0 || report.summary.includes(';')) && notice(report.isFromController ? 'note' : 'warn',
                 `${capital(report.summary)}. `,
-                    open.length > 1 && h('button.plain', { onclick: () => cancel(open, reload) }, 'Cancel all…'))),
+                    open.length > 1 && altering(h('button.plain', { onclick: () => cancel(open, reload) }, 'Cancel all…')))),
             moves.of(all),
         ];
     });
     const actions = [
-        h('button', { onclick: () => confirm({ title: 'Throttle reassignments', load: () => throttleForm(reload) }) }, 'Throttle…'),
-        h('button.primary', { onclick: () => planReassignment('') }, icon('plus'), 'Plan a reassignment'),
+        permitted(h('button', { onclick: () => confirm({ title: 'Throttle reassignments', load: () => throttleForm(reload) }) }, 'Throttle…'),
+            onCluster('alterConfigs')),
+        altering(h('button.primary', { onclick: () => planReassignment('') }, icon('plus'), 'Plan a reassignment')),
     ];
     return [heading('Reassignments', { actions }), view];
 }

@@ -1,5 +1,5 @@
 // The parts that views are made of.
-import { pause } from './api.js';
+import { ApiError, pause } from './api.js';
 import { dataAge } from './data-age.js';
 import { fill, h, icon, update, visible } from './dom.js';
 import { capital, count, counted } from './format.js';
@@ -111,56 +111,176 @@ export function submitting(problem, act) {
 }
 
 /**
- * One step of a dialog, such as a form or the plan that follows it.
+ * One step of a dialog: a form that leads to a plan, or a plan that leads to the change.
  * @typedef {object} Step
  * @property {string} title
  * @property {unknown} [content]
- * @property {string} [verb] Names the main button. A step without one can only be closed.
- * @property {boolean} [isDangerous]
- * @property {string} [busy] Shown while act runs.
- * @property {(values: Record<string, string>) => Promise<Step | string | null | void>} [act] Returns the next step, or what was done.
  * @property {() => Promise<Step>} [load] Fetches the step to show instead of this one.
+ * @property {(values: Record<string, string>) => Promise<Step>} [plan] Returns the next step, and changes nothing.
+ * @property {(values: Record<string, string>) => Promise<Outcome>} [act] Makes the change.
+ * @property {string} [verb] Names the main button; for plan, "Show the plan" by default. A step without one can only be closed.
+ * @property {boolean} [isDangerous]
+ * @property {boolean} [isHarmless] True for a result of plan that is carried out without being shown.
+ * @property {string} [busy] Shown while act runs.
+ * @property {unknown} [unknownOutcome] Shown when act has got no response.
+ * @property {unknown} [replaces] The offsets, settings or replicas that act overwrites, as JSON. Before act, the plan is made again. If
+ *     they differ then, the new plan is shown instead.
+ * @property {(replaces: any) => boolean} [hasChanged] Compares them, where not every difference counts.
+ * @property {() => Promise<Step>} [planAgain] By default, the load or plan that returned this step.
  */
 
+/** @typedef {string | { kind: string, text: string } | null | void} Outcome What was done. A string is a success. */
+
+/** The failures after which a change may have been made. A response without a code comes from a proxy. */
+const unknownOutcomeCodes = [undefined, 'UNREACHABLE', 'TIMEOUT', 'OUTCOME_UNKNOWN', 'SHUTTING_DOWN', 'INTERNAL'];
+
+export const isOutcomeUnknown = error => error instanceof ApiError && unknownOutcomeCodes.includes(error.code);
+
+/** Shows the sentences of a plan, which come without a full stop. One may begin with a name, which keeps its case. */
+export const warnings = (sentences, kind = 'warn') => sentences.length > 0 && notice(kind, sentences.map(text => h('p', `${text}.`)));
+
+/** The usual longest interval of a double click. */
+const doubleClickMs = 500;
+
+/** Keeps the second click of a double click from the buttons that the first one has brought up. */
+function ignoreDoubleClick(buttons) {
+    buttons.classList.add('arriving');
+    setTimeout(() => buttons.classList.remove('arriving'), doubleClickMs);
+    buttons.onclick = event => {
+        if (event.detail > 1) event.preventDefault();
+    };
+}
+
 /**
- * Asks before a change. The dialog replaces an open one, and stays open when the change fails.
+ * Asks before a change. The dialog replaces an open one. It cannot be cancelled while the change runs, and stays open when that fails.
  * @param {Step} first
  */
 export function confirm(first) {
     document.querySelector('dialog[open]')?.close();
-    const dialog = h('dialog', { onclose: () => dialog.remove() });
+    const restoreFocus = rememberPlace(document.activeElement);
+    const doubt = h('div');
+    let isChanging = false;
+    function stayOpenWhileChanging(event) {
+        if (isChanging && (event.type === 'cancel' || event.key === 'Escape')) event.preventDefault();
+    }
+    function onclose() {
+        dialog.remove();
+
+        // The browser returns the focus to the opener, unless a refresh has removed that.
+        if (document.activeElement === document.body) restoreFocus();
+    }
+    const dialog = h('dialog', { oncancel: stayOpenWhileChanging, onkeydown: stayOpenWhileChanging, onclose });
 
     /** A plan starts on Cancel, so that a second Enter changes nothing. */
     function show(form) {
         fill(dialog, form).ariaLabel = form.querySelector('h2').textContent;
-        (form.querySelector('input:enabled') ?? form.querySelector('.cancel')).focus();
+        form.lastChild.before(doubt);
+        ignoreDoubleClick(form.lastChild);
+        (form.querySelector('input:enabled:not([type=checkbox]), textarea:enabled') ?? form.querySelector('.cancel')).focus();
     }
 
-    function formOf({ title, content, verb, isDangerous, busy, act }, previous) {
+    function setChanging(value) {
+        isChanging = value;
+        for (const button of dialog.querySelectorAll('button[type=button]')) button.disabled = value;
+    }
+
+    /** Returns the new plan if this one is out of date, and else null. */
+    async function newerPlan({ replaces, hasChanged, planAgain }) {
+        if (replaces === undefined) return null;
+        const again = { planAgain, ...await planAgain() };
+        const differs = hasChanged && again.replaces !== undefined ? hasChanged(again.replaces)
+            : JSON.stringify(again.replaces) !== JSON.stringify(replaces);
+        if (!differs) return null;
+        const reason = 'What this plan replaces has changed since it was shown, so it was not carried out.';
+        if (!dialog.open) throw new Error(reason);
+        return { ...again, content: [notice('bad', h('strong', reason), ' This is the new plan.'), again.content] };
+    }
+
+    async function carryOut(step, values) {
+        let outcome;
+        try {
+            outcome = await step.act(values);
+        } catch (error) {
+            if (isOutcomeUnknown(error)) {
+                fill(doubt, notice('warn',
+                    step.unknownOutcome ?? [h('strong', 'The change may have happened. '), 'Check that before you try again.']));
+            }
+            throw error;
+        }
+        dialog.close();
+        if (typeof outcome === 'string') toast(outcome);
+        else if (outcome) toast(outcome.text, outcome.kind);
+    }
+
+    /** Leaving the page closes the dialog, but does not stop the change. Its failure is then shown in the corner. */
+    async function change(step, values, previous) {
+        setChanging(true);
+        try {
+            const newer = step.isHarmless ? null : await newerPlan(step);
+            if (newer) show(formOf({ ...newer, isHarmless: false }, previous));
+            else await carryOut(step, values);
+        } catch (error) {
+            if (!dialog.open) toast(`${step.title} ${error.message} ${doubt.textContent}`, 'bad');
+            throw error;
+        } finally {
+            setChanging(false);
+        }
+    }
+
+    function formOf(step, previous) {
         const problem = h('div');
         const onsubmit = submitting(problem, async values => {
-            if (busy) fill(problem, h('p.faint', { role: 'status' }, busy));
-            const result = await act(values);
-            if (result?.title) return show(formOf(result, form));
-            dialog.close();
-            if (result) toast(result);
+            fill(problem, h('p.faint', { role: 'status' }, step.plan ? 'Planning…' : step.busy ?? 'Running. This cannot be cancelled.'));
+            if (step.plan) await showPlan(() => step.plan(values));
+            else await change(step, values, previous);
+            fill(problem);
         });
-        const form = h('form.stack', { onsubmit }, h('h2', title), content, problem,
-            h('div.actions', previous && h('button.back', { type: 'button', onclick: () => show(previous) }, 'Back'),
-                h('button.cancel', { type: 'button', onclick: () => dialog.close() }, verb ? 'Cancel' : 'Close'),
-                verb && h(isDangerous ? 'button.danger' : 'button.primary', verb)));
+        async function showPlan(plan) {
+            const next = { planAgain: plan, ...await plan() };
+            if (!dialog.open || !form.isConnected) return;
+            if (next.isHarmless) await change(next, {}, form);
+            else show(formOf(next, form));
+        }
+        const leave = (selector, text, act) => h(selector, { type: 'button', onclick: event => event.detail > 1 || act() }, text);
+        const verb = step.verb ?? (step.plan && 'Show the plan');
+        const form = h('form.stack', { onsubmit }, h('h2', step.title), step.content, problem,
+            h('div.actions', previous && leave('button.back', 'Back', () => show(previous)),
+                leave('button.cancel', verb ? 'Cancel' : 'Close', () => dialog.close()),
+                verb && h(step.isDangerous ? 'button.danger' : 'button.primary', verb)));
         return form;
     }
     document.body.append(dialog);
     dialog.showModal();
     show(formOf(first.load ? { title: first.title, content: loading() } : first));
-    first.load?.().catch(error => ({ title: first.title, content: failure(error) })).then(step => show(formOf(step)));
+    first.load?.().catch(error => ({ title: first.title, content: failure(error) }))
+        .then(step => dialog.open && show(formOf({ planAgain: first.load, ...step })));
 }
 
-export function toast(text) {
-    const shown = h('div', icon('good'), text);
-    fill(document.querySelector('.toasts'), shown);
-    setTimeout(() => shown.remove(), 5000);
+/** Returns a function that focuses an element or, if that has been removed, the control nearest to where it was. */
+export function rememberPlace(element) {
+    const ancestors = [];
+    for (let one = element; one && one !== document.body; one = one.parentElement) ancestors.push(one);
+    return () => {
+        const controls = ancestors.filter(one => one.isConnected).flatMap(one => [one, ...one.querySelectorAll('a, button, input')]);
+        for (const control of [...controls, document.querySelector('main')]) {
+            control?.focus({ preventScroll: true });
+            if (document.activeElement === control) return;
+        }
+    };
+}
+
+/**
+ * Reports an outcome in the corner. A failure stays until it is dismissed.
+ * @param {string} text
+ * @param {string} [kind] good, warn, bad or note.
+ */
+export function toast(text, kind = 'good') {
+    const corner = document.querySelector('.toasts');
+    if (!corner) return;
+    const dismiss = kind === 'bad' && h('button.icon', { 'aria-label': 'Dismiss', onclick: () => shown.remove() }, icon('close'));
+    const shown = h(`div.${kind}`, icon(kind), h('span', text), dismiss);
+    fill(corner, [...corner.querySelectorAll('.bad')].filter(failed => failed.textContent !== shown.textContent), shown);
+    if (!dismiss) setTimeout(() => shown.remove(), 5000);
 }
 
 export function stateBadge(state) {

@@ -1,13 +1,14 @@
 // The form for a new topic. Its empty fields show what the controller would choose.
 import { ask, go, topicAddress } from '../shared/api.js';
 import { fill, h } from '../shared/dom.js';
-import { size, span } from '../shared/format.js';
+import { size } from '../shared/format.js';
+import { durationField, settingInWords } from '../shared/quantities.js';
 import { check, confirm, field, input } from '../shared/widgets.js';
 
 export function newTopic() {
     const [partitions, replicas] = ['partitions', 'replicas']
         .map(name => input({ name, type: 'number', min: 1, max: 1000000, placeholder: 'default' }));
-    const retention = input({ name: 'retention', placeholder: 'default' });
+    const retention = durationField('Keep records for', { name: 'retention', placeholder: 'default', allowsForever: true });
     const others = h('small', '\u00a0');
     let hasDefaults = false;
 
@@ -22,18 +23,18 @@ export function newTopic() {
         // The configuration needs a permission of its own.
         const { 'retention.ms': ms, 'max.message.bytes': bytes, durability } = defaults.config;
         if (!ms) return;
-        retention.placeholder = `${ms < 0 ? 'forever' : span(Number(ms)).replace(/ 0 \w+$/, '')} (default)`;
+        retention.control.placeholder = `${settingInWords('retention.ms', ms)} (default)`;
         fill(others, `Other defaults: durability ${durability}, batches of up to ${size(Number(bytes))}. You can change them later.`);
     }
     const name = input({ name: 'topic', required: true, onchange: () => showDefaults(name.value.trim()) });
-    const onchange = (/** @type {{ target: HTMLInputElement }} */ event) => (retention.disabled = event.target.checked);
+    const onchange = (/** @type {{ target: HTMLInputElement }} */ event) => (retention.control.disabled = event.target.checked);
     showDefaults('');
     confirm({
         title: 'New topic',
         content: [
             field('Name', name),
             h('div.pair', field('Partitions', partitions), field('Replicas', replicas)),
-            field('Keep records for', retention, 'With a unit, as in 12h or 30d, or -1 for no limit.'),
+            retention,
             check('A table: keep the newest record of each key', { name: 'table', onchange }),
             others,
         ],
@@ -41,7 +42,7 @@ export function newTopic() {
         async act(values) {
             const body = {
                 partitions: Number(values.partitions), replicas: Number(values.replicas), isTable: 'table' in values,
-                retention: (values.retention || '').replaceAll(' ', ''),
+                retention: values.retention,
             };
             const created = await ask('POST topic', { topic: values.topic.trim() }, { body });
             go(topicAddress(created.name));

@@ -3,8 +3,9 @@ import { planReassignment } from '../reassignments/plan.js';
 import { ask, go } from '../shared/api.js';
 import { h } from '../shared/dom.js';
 import { count, counted } from '../shared/format.js';
+import { onCluster, onTopic, permitted } from '../shared/permissions.js';
 import { positionHint, sentPosition } from '../shared/time-zone.js';
-import { confirm, field, input, notice, select, table } from '../shared/widgets.js';
+import { confirm, field, input, notice, select, table, warnings } from '../shared/widgets.js';
 
 /** @typedef {{ partition: number, start: number, before: number, records: number }} Range */
 /** @typedef {{ partition: number, replicaNodeIds: number[] }} Added */
@@ -22,15 +23,22 @@ const addedColumns = [['New partition', one => `${one.partition}`], ['Nodes', on
 /** The heading's counts change too. */
 const redraw = () => go(location.pathname + location.search);
 
-/** @type {(topic: string, plan: { topicId: string, ranges: Range[] }) => import('../shared/widgets.js').Step} */
-function purgePlan(topic, { topicId, ranges }) {
+/** @typedef {{ topicId: string, ranges: Range[], starts: number[], warnings: string[] }} Purge */
+
+/** @type {(topic: string, plan: Purge) => import('../shared/widgets.js').Step} */
+function purgePlan(topic, plan) {
+    const { topicId, ranges } = plan;
     if (!ranges.length) throw new Error('There are no records before this position.');
     const records = counted(ranges.reduce((sum, one) => sum + one.records, 0), 'record');
     return {
         title: `Delete ${records} of ${topic}?`,
-        content: [table('The plan', rangeColumns, ranges), h('p', 'No group or queue can read them afterwards. This cannot be undone.')],
+        content: [
+            table('The plan', rangeColumns, ranges), warnings(plan.warnings),
+            h('p', 'No group or queue can read them afterwards. This cannot be undone.'),
+        ],
         verb: 'Delete records',
         isDangerous: true,
+        replaces: [topicId, plan.starts],
         async act() {
             const before = Object.fromEntries(ranges.map(one => [one.partition, one.before]));
             await ask('POST purge', { topic }, { body: { topicId, before } });
@@ -48,8 +56,7 @@ const purge = (topic, partitions) => ({
         field('In', select({ name: 'partition' },
             [['', 'All partitions'], ...Array.from({ length: partitions }, (_, i) => [`${i}`, `Partition ${i}`])])),
     ],
-    verb: 'Show the plan',
-    act: async ({ before, partition }) => purgePlan(topic, await ask('GET purge', { topic, partition, before: sentPosition(before) })),
+    plan: async ({ before, partition }) => purgePlan(topic, await ask('GET purge', { topic, partition, before: sentPosition(before) })),
 });
 
 /** @type {(topic: string, partitions: number) => import('../shared/widgets.js').Step} */
@@ -57,18 +64,19 @@ const addPartitions = (topic, partitions) => ({
     title: `Add partitions to ${topic}`,
     content: field('New total', input({ name: 'total', type: 'number', min: partitions + 1, value: partitions + 1, required: true }),
         `It has ${counted(partitions, 'partition')} now.`),
-    verb: 'Show the plan',
-    async act({ total }) {
-        const { before, added } = await ask('GET more-partitions', { topic, total });
+    async plan({ total }) {
+        const plan = await ask('GET more-partitions', { topic, total });
         return {
-            title: `Go from ${count(before)} to ${counted(Number(total), 'partition')}?`,
+            title: `Go from ${count(plan.before)} to ${counted(Number(total), 'partition')}?`,
             content: [
-                table('The plan', addedColumns, added),
+                table('The plan', addedColumns, plan.added),
                 notice('warn', h('strong', 'Keys may map to other partitions from now on. '),
                     'Records stay where they are, so the order of a key holds only among its earlier records, and among its later ones. ',
                     'Partitions cannot be removed.'),
+                warnings(plan.warnings),
             ],
             verb: 'Add partitions',
+            replaces: plan.before,
             async act() {
                 await ask('POST more-partitions', { topic, total });
                 redraw();
@@ -84,7 +92,7 @@ export function partitionActions(topic) {
     const opening = (title, form) => () =>
         confirm({ title, load: async () => form(topic, (await ask('GET topic', { topic })).summary.partitions) });
     return h('div.toolbar',
-        h('button', { onclick: opening(`Add partitions to ${topic}`, addPartitions) }, 'Add partitions…'),
-        h('button', { onclick: () => planReassignment(topic) }, 'Reassign…'),
-        h('button.caution', { onclick: opening(`Purge ${topic}`, purge) }, 'Purge…'));
+        permitted(h('button', { onclick: opening(`Add partitions to ${topic}`, addPartitions) }, 'Add partitions…'), onTopic('alter', topic)),
+        permitted(h('button', { onclick: () => planReassignment(topic) }, 'Reassign…'), onCluster('alter')),
+        permitted(h('button.caution', { onclick: opening(`Purge ${topic}`, purge) }, 'Purge…'), onTopic('delete', topic)));
 }

@@ -1,40 +1,28 @@
 // The dialogs that change a topic's settings, or delete it.
 import { ask, go } from '../shared/api.js';
 import { h } from '../shared/dom.js';
-import { count, counted, size, span } from '../shared/format.js';
-import { confirm, field, input, notice } from '../shared/widgets.js';
+import { settingField, settingInWords } from '../shared/quantities.js';
+import { confirm, field, input, warnings } from '../shared/widgets.js';
 
 /** @typedef {import('../shared/widgets.js').Step} Step */
-/** @typedef {{ key: string, value: string | null, isConfirmed?: boolean }} Change */
-/**
- * @typedef {{
- *     records: number, expired: number, retentionMs: number, excessBytes: number, archived: number, compacts: boolean, offline: number
- * }} Loss
- */
+/** @typedef {{ deletions: string[], warnings: string[], isHarmless: boolean }} Effects What a change of settings does to records. */
 
 /**
- * @param {string} topic
- * @param {Change} change
- * @param {Loss} loss
- * @param {Step['act']} act
- * @returns {Step}
+ * The parts of a plan that show the effects of a change of settings. A harmless change is made without showing its plan.
+ * @type {(change: unknown, effects: Effects) => Pick<Step, 'content' | 'verb' | 'isDangerous' | 'isHarmless'>}
  */
-function lossPlan(topic, { key, value }, loss, act) {
+export function effectsPlan(change, effects) {
+    const deletes = effects.deletions.length > 0;
     return {
-        title: `Delete records of ${topic}?`,
         content: [
-            h('p', `Setting ${key} to ${value ?? 'its default'} deletes records. This cannot be undone.`),
-            loss.expired > 0 && notice('warn', `Up to ${count(loss.expired)} of ${counted(loss.records, 'record')} will be deleted: `
-                + `those that were written more than ${span(loss.retentionMs)} ago.`),
-            loss.excessBytes > 0 && notice('warn', `Up to ${size(loss.excessBytes)} of the oldest records will be deleted.`),
-            loss.archived > 0 && notice('warn', `The archive will be deleted, with ${counted(loss.archived, 'record')} that no node has.`),
-            loss.compacts && notice('warn',
-                `Of ${counted(loss.records, 'record')}, compaction keeps only the newest of each key, and removes tombstones.`),
-            loss.offline > 0 && notice('warn', `The records of ${counted(loss.offline, 'offline partition')} could not be counted.`),
+            change,
+            warnings(effects.deletions.map(text => `Deletes ${text}`), 'bad'),
+            warnings(effects.warnings),
+            h('p', deletes ? 'A deletion cannot be undone.' : 'Nothing is due for deletion now.'),
         ],
-        verb: 'Change and delete',
-        isDangerous: true,
-        act,
+        verb: deletes ? 'Change and delete' : 'Change anyway',
+        isDangerous: !effects.isHarmless,
+        isHarmless: effects.isHarmless,
     };
 }
 
@@ -44,44 +32,53 @@ function lossPlan(topic, { key, value }, loss, act) {
  * @param {() => Promise<unknown>} changed
  */
 export function changeSetting(topic, { key, value, documentation }, changed) {
-    /**
-     * @param {Change} body
-     * @returns {Promise<Step | string>}
-     */
-    async function set(body) {
-        const { loss } = await ask('POST topic-setting', { topic }, { body });
-        if (loss) return lossPlan(topic, body, loss, () => set({ ...body, isConfirmed: true }));
-        await changed();
-        return `Changed ${key}`;
+    /** @param {Record<string, string>} values */
+    async function plan(values) {
+        const body = { key, value: values.value.trim() || null };
+        const { topicId, before, after, effects } = await ask('POST topic-setting-plan', { topic }, { body });
+        const inWords = (/** @type {string | null} */ text) => (typeof text === 'string' ? settingInWords(key, text) : 'its default');
+        return {
+            title: `Change ${key} of ${topic}?`,
+            ...effectsPlan(h('p', 'From ', h('strong', inWords(before[key])), ' to ', h('strong', inWords(after)), '.'), effects),
+            replaces: [topicId, before],
+            async act() {
+                await ask('POST topic-setting', { topic }, { body });
+                await changed();
+                return `Changed ${key} to ${inWords(after)}`;
+            },
+        };
     }
-    const unit = key.endsWith('.ms') ? 'Milliseconds, or with a unit: 12h, 7d. ' : '';
+    const hint = `Now: ${settingInWords(key, value)}. Empty: back to the default.`;
     confirm({
-        title: `Change ${key} of ${topic}?`,
-        content: [
-            h('p', documentation),
-            field('New value', input({ name: 'value', value }), `${unit}Now ${value}. Empty: back to the default.`),
-        ],
+        title: `Change ${key} of ${topic}`,
+        content: [h('p', documentation), settingField('New value', key, { name: 'value', value, hint })],
         verb: 'Change',
-        act: values => set({ key, value: values.value.trim() || null }),
+        plan,
     });
 }
 
-/** @param {{ summary: { name: string, partitions: number, bytes: number, archivedBytes: number }, topicId: string }} topic */
-export function deleteTopic({ summary: { name, partitions, bytes, archivedBytes }, topicId }) {
-    confirm({
-        title: `Delete ${name}?`,
-        content: [
-            h('p', `This deletes ${counted(partitions, 'partition')} with ${size(bytes)} of records. It cannot be undone.`),
-            archivedBytes > 0 && notice('warn', `Its ${size(archivedBytes)} in the archive are deleted too.`),
-            field('Type the name of the topic', input({ name: 'name', required: true })),
-        ],
-        verb: 'Delete',
-        isDangerous: true,
-        async act(values) {
-            if (values.name.trim() !== name) throw new Error(`That is not the name. Type ${name} to delete it.`);
-            await ask('DELETE topic', { topic: name, id: topicId });
-            go('/console/topics');
-            return `Deleted ${name}`;
-        },
-    });
+/** @param {{ summary: { name: string } }} topic */
+export function deleteTopic({ summary: { name } }) {
+    async function load() {
+        const plan = await ask('GET topic-deletion', { topic: name });
+        return {
+            title: `Delete ${name}?`,
+            content: [
+                h('p', `This deletes ${plan.contents}. It cannot be undone.`),
+                warnings(plan.warnings),
+                field('Type the name of the topic', input({ name: 'name', required: true })),
+            ],
+            verb: 'Delete',
+            isDangerous: true,
+            replaces: plan.topicId,
+            /** @param {Record<string, string>} values */
+            async act(values) {
+                if (values.name.trim() !== name) throw new Error(`That is not the name. Type ${name} to delete it.`);
+                await ask('DELETE topic', { topic: name, id: plan.topicId });
+                go('/console/topics');
+                return `Deleted ${name}`;
+            },
+        };
+    }
+    confirm({ title: `Delete ${name}`, load });
 }

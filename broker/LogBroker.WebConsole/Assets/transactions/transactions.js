@@ -3,6 +3,7 @@ import { ask, topicAddress, withQuery } from '../shared/api.js';
 import { h } from '../shared/dom.js';
 import { count, counted, duration, time, unknown } from '../shared/format.js';
 import { list } from '../shared/list.js';
+import { onTransactionalId, permitted } from '../shared/permissions.js';
 import { zoneName } from '../shared/time-zone.js';
 import { badge, confirm, empty, heading, notice, refreshed, section, stats, table } from '../shared/widgets.js';
 
@@ -54,7 +55,7 @@ function abortButton(id, changed) {
         };
     }
     const onclick = () => confirm({ title: `Abort the transaction of ${id}`, load });
-    return h('button.small.caution', { 'aria-label': `Abort ${id}`, onclick }, 'Abort…');
+    return permitted(h('button.small.caution', { 'aria-label': `Abort ${id}`, onclick }, 'Abort…'), onTransactionalId('write', id));
 }
 
 /** @param {{ signal: AbortSignal }} context */

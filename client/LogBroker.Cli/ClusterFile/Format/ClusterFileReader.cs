@@ -95,6 +95,12 @@ internal sealed class ClusterFileReader(FileProblems problems)
                 continue;
             }
 
+            if (AmbiguousDuration.ProblemOfSetting(entry.Key, text) is { } ambiguity)
+            {
+                problems.Add(entry.Line, $"{ambiguity}; {AmbiguousDuration.Hint}");
+                continue;
+            }
+
             Result<string> value = normalize(entry.Key, text);
             if (!value.IsOk)
             {

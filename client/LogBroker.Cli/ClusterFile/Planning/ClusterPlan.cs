@@ -11,6 +11,7 @@ internal sealed class ClusterPlan(FileProblems problems)
 
     private readonly List<PlanStep> _steps = [];
     private readonly ConcurrentQueue<string> _losses = [];
+    private readonly ConcurrentQueue<string> _warnings = [];
     private readonly List<string> _notes = [];
     private int _changesMade;
 
@@ -22,7 +23,10 @@ internal sealed class ClusterPlan(FileProblems problems)
     /// <summary>The data that the plan deletes, or makes due for deletion.</summary>
     public List<string> Losses => [.. _losses.Order(StringComparer.Ordinal)];
 
-    /// <summary>What stays different from the file, and other warnings.</summary>
+    /// <summary>How the plan makes records less safe, and which nodes it waits for.</summary>
+    public List<string> Warnings => [.. _warnings.Distinct().Order(StringComparer.Ordinal)];
+
+    /// <summary>What stays different from the file, and other remarks.</summary>
     public IReadOnlyList<string> Notes => _notes;
 
     /// <summary>The prefixes whose limits are raised or removed before any topic is changed.</summary>
@@ -39,6 +43,22 @@ internal sealed class ClusterPlan(FileProblems problems)
         {
             _losses.Enqueue(loss);
         }
+    }
+
+    /// <summary>Any thread.</summary>
+    public void AddWarnings(IEnumerable<string> warnings)
+    {
+        foreach (string warning in warnings)
+        {
+            _warnings.Enqueue(warning);
+        }
+    }
+
+    /// <summary>Any thread.</summary>
+    public void AddEffects(SettingsPlan effects)
+    {
+        AddLosses(effects.Deletions);
+        AddWarnings(effects.Warnings);
     }
 
     public void AddNote(string note) => _notes.Add(note);

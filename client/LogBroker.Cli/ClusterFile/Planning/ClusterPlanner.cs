@@ -3,7 +3,7 @@ using LogBroker.Client;
 namespace LogBroker.Cli;
 
 /// <summary>Compares a cluster with a file. It reads only what the file's sections need, and changes nothing.</summary>
-internal sealed class ClusterPlanner(LogBrokerClient client, TopicSurvey survey, PruneScope prune, FileProblems problems, TimeProvider time)
+internal sealed class ClusterPlanner(LogBrokerClient client, TopicSurvey survey, PruneScope prune, FileProblems problems)
 {
     private readonly ClusterPlan _plan = new(problems);
 
@@ -28,8 +28,7 @@ internal sealed class ClusterPlanner(LogBrokerClient client, TopicSurvey survey,
             }
         }
 
-        DateTimeOffset now = time.GetUtcNow();
-        var topics = new TopicPlanner(client, _plan, prune, defaults.Effect, now);
+        var topics = new TopicPlanner(client, _plan, prune, defaults.Effect);
         Dictionary<string, TopicDescription> current = file is { Topics: null, Queues: null }
             ? []
             : (await client.Topics.ListAsync(includeInternal: false, ct).ToListAsync(ct)).ToDictionary(topic => topic.Name);
@@ -40,7 +39,7 @@ internal sealed class ClusterPlanner(LogBrokerClient client, TopicSurvey survey,
             await _plan.ValidateAsync(ct);
             await limits.CheckAsync(file, current, ct);
             TopicConfigChange[] others = [.. defaults.Effect.Topics.Where(change => !topics.Configured.Contains(change.Topic))];
-            _plan.AddLosses(await DueDeletions.DescribeAsync(client, defaults.Effect with { Topics = others }, now, ct));
+            _plan.AddEffects(await SettingsPlan.OfDefaultsAsync(client, defaults.Effect with { Topics = others }, ct));
         }
 
         return _plan;

@@ -120,7 +120,7 @@ internal sealed class QueuePlanner(LogBrokerClient client, ClusterPlan plan, Pru
         var change = new PlannedChange(ChangeAction.Delete, "queue", queue);
         plan.Add(new PlanStep(PlanStage.DeleteQueues, [change], ct => client.Queues.DeleteAsync(queue, validateOnly: false, ct))
         {
-            Validate = async ct => plan.AddLosses(await QueueChangeCommands.PreviewDeletionAsync(client, queue, ct)),
+            Validate = async ct => plan.AddLosses(await DeletionPlan.OfQueueAsync(client, queue, ct)),
         });
     }
 }

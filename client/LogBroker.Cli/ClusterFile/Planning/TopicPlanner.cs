@@ -10,9 +10,7 @@ namespace LogBroker.Cli;
 /// <param name="plan">Gets the steps.</param>
 /// <param name="prune">The topics that lose the settings that the file lacks.</param>
 /// <param name="defaults">The plan's change of the cluster's defaults.</param>
-/// <param name="now">The time from which retention counts back.</param>
-internal sealed class TopicPlanner(
-    LogBrokerClient client, ClusterPlan plan, PruneScope prune, ClusterDefaultsUpdate defaults, DateTimeOffset now)
+internal sealed class TopicPlanner(LogBrokerClient client, ClusterPlan plan, PruneScope prune, ClusterDefaultsUpdate defaults)
 {
     private readonly HashSet<string> _configured = [];
     private readonly Dictionary<string, FileTopic> _createdByFoldedName = [];
@@ -186,7 +184,7 @@ internal sealed class TopicPlanner(
         _configured.Add(topic.Name);
         plan.Add(new PlanStep(PlanStage.ConfigureTopics, [change], ct => client.Topics.UpdateAsync(topic.Name, set, unset, false, ct))
         {
-            Validate = async ct => plan.AddLosses(await DueDeletions.DescribeAsync(client, current, await PreviewAsync(ct), now, ct)),
+            Validate = async ct => plan.AddEffects(await SettingsPlan.OfTopicAsync(client, current, await PreviewAsync(ct), ct)),
             Line = topic.Line,
             Settings = topic.Config,
         });

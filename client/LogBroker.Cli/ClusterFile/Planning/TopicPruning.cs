@@ -23,8 +23,6 @@ internal sealed class TopicPruning(LogBrokerClient client, TopicSurvey survey, C
             [.. queues.Select(queue => queue.DeadLetterTopic), .. (file.Queues ?? []).Select(QueuePlanner.DeadLetterTopicOfNew)];
         deadLetterTopics.UnionWith(current.Where(topic => prune.Has(topic.Name) && HasDeadLetters(topic)).Select(topic => topic.Name));
         HashSet<string> replays = [.. deadLetterTopics.Select(name => name + TopicName.ReplaysSuffix)];
-        ILookup<string, string> readers = queues
-            .SelectMany(queue => queue.Topics, (queue, topic) => (queue, topic)).ToLookup(each => each.topic, each => each.queue.Name);
         foreach (TopicDescription topic in unlisted)
         {
             if (deadLetterTopics.Contains(topic.Name))
@@ -48,7 +46,7 @@ internal sealed class TopicPruning(LogBrokerClient client, TopicSurvey survey, C
             }
             else
             {
-                PlanDeletion(topic, readers[topic.Name]);
+                PlanDeletion(topic);
             }
         }
     }
@@ -58,7 +56,7 @@ internal sealed class TopicPruning(LogBrokerClient client, TopicSurvey survey, C
         || TopicComparison.OwnConfig(topic).GetValueOrDefault(TopicConfigKeys.DeadLetters) == "true";
 
     /// <summary>Deletes by id, so that a topic that is created again in the meantime stays.</summary>
-    private void PlanDeletion(TopicDescription topic, IEnumerable<string> queues)
+    private void PlanDeletion(TopicDescription topic)
     {
         var change = new PlannedChange(ChangeAction.Delete, "topic", topic.Name);
         plan.Add(new PlanStep(PlanStage.DeleteTopics, [change], ct => client.Topics.DeleteAsync(topic.Name, topic.TopicId, false, ct))
@@ -66,8 +64,8 @@ internal sealed class TopicPruning(LogBrokerClient client, TopicSurvey survey, C
             Validate = async ct =>
             {
                 await client.Topics.DeleteAsync(topic.Name, topic.TopicId, validateOnly: true, ct);
-                plan.AddLosses(TopicDeleteCommands.Contents(await survey.GetAsync(topic.Name, ct)));
-                plan.AddLosses(queues.Select(queue => $"queue {queue}: the jobs in topic {topic.Name} that it has not finished"));
+                plan.AddLosses(DeletionPlan.ContentsOf(await survey.GetAsync(topic.Name, ct)));
+                plan.AddWarnings(await DeletionPlan.WarningsAsync(client, [topic], ct));
             },
         });
     }

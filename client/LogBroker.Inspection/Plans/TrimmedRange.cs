@@ -40,4 +40,12 @@ internal sealed record TrimmedRange(int Partition, long Start, long Before)
             },
         ];
     }
+
+    /// <summary>Names the nodes that are down, and so keep these records for now.</summary>
+    public static async Task<List<string>> WarningsAsync(
+        LogBrokerClient client, TopicDescription topic, IEnumerable<TrimmedRange> ranges, CancellationToken ct)
+    {
+        NodeConditions nodes = await NodeConditions.FetchAsync(new PlanLookups(client, ct));
+        return nodes.OfDeletion([.. ranges.Select(range => topic.Partitions[range.Partition])]);
+    }
 }
