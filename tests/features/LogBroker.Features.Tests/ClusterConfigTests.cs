@@ -23,7 +23,11 @@ public sealed class ClusterConfigTests
 
         CliRun dryRun = (await Run("cluster config set retention.ms=1d --dry-run")).MustSucceed();
         Assert.Contains("affects 1 topic: plain", dryRun.Error, StringComparison.Ordinal);
-        Assert.Contains("plain: 1 record with timestamps older than 1d", dryRun.Error, StringComparison.Ordinal);
+        Assert.Contains("plain: records are kept for 1 day, instead of for 30 days", dryRun.Error, StringComparison.Ordinal);
+
+        // Retention counts from the append, whatever the timestamp is.
+        Assert.DoesNotContain("deletes", dryRun.Error, StringComparison.Ordinal);
+        Assert.Contains("deletes plain: up to 2 of 2 records", (await Run("cluster config set retention.ms=0 --dry-run")).Error);
         Assert.NotEqual(0, (await Run("cluster config set retention.ms=1d")).ExitCode);
         Assert.Contains("did you mean retention.ms?", (await Run("cluster config set retention.m=1d --yes")).Error);
         Assert.Contains("\"soon\"", (await Run("cluster config set segment.ms=5s retention.ms=soon --yes")).Error);

@@ -32,7 +32,8 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
         await Expect(tab.TableRow("Online")).ToHaveCountAsync(2);
         await tab.Field("Topic").GetByText("Settings").ClickAsync();
         await tab.Button("Change retention.ms").ClickAsync();
-        await tab.EnterAsync("New value", "7200000");
+        await tab.EnterAsync("New value", "2h");
+        await tab.Button("Change anyway").ClickAsync();
         await Expect(tab.TableRow("7200000")).ToContainTextAsync("2 h 0 mintopic");
         await tab.CheckLayoutAsync("topic-settings");
 
@@ -66,7 +67,7 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
         await tab.Field("Topic").GetByText("Partitions").ClickAsync();
         await Expect(tab.TableRow("Online")).ToContainTextAsync("KiB local");
 
-        foreach ((string key, string value) in new[] { ("local.retention.bytes", "1"), ("remote.log.delete.on.disable", "true") })
+        foreach ((string key, string value) in new[] { ("local.retention.bytes", "1B"), ("remote.log.delete.on.disable", "true") })
         {
             await tab.Page.GotoAsync("/console/topics/history/settings");
             await tab.Button("Change " + key).ClickAsync();
@@ -78,10 +79,10 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
             async () => (await shop.Client.Topics.GetAsync("history", Cancellation)).Partitions[0].LocalStartOffset == 1);
         await tab.Button("Change " + ArchiveAdmin.EnableKey).ClickAsync();
         await tab.EnterAsync("New value", "false");
-        await tab.SeesAsync("The archive will be deleted, with 1 record that no node has.");
+        await tab.SeesAsync("Deletes history: its archive, with 1 record that no node has.");
         await tab.Button("Cancel").ClickAsync();
         await tab.Button("Delete topic…").ClickAsync();
-        await tab.SeesAsync("KiB in the archive are deleted too");
+        await tab.SeesAsync("KiB in the archive. It cannot be undone");
         await tab.CheckLayoutAsync("delete-archived");
     }
 
@@ -110,9 +111,9 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
         await using Tab tab = await browser.OpenAsync(site, "/console/topics/receipts/settings");
         (string Key, string Value, string Warning)[] changes =
         [
-            ("retention.ms", "7", "Up to 60 of 60 records will be deleted: those that were written more than 7 milliseconds ago"),
-            ("retention.bytes", "7", "KiB of the oldest records will be deleted"),
-            ("cleanup.policy", "compact", "Of 60 records, compaction keeps only the newest of each key"),
+            ("retention.ms", "7ms", "Deletes receipts: up to 60 of 60 records, written more than 7 milliseconds ago"),
+            ("retention.bytes", "7B", "KiB of the oldest records"),
+            ("cleanup.policy", "compact", "Deletes receipts: all but the newest record of each key"),
         ];
         foreach ((string key, string value, string warning) in changes)
         {
@@ -128,7 +129,9 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
 
         // The timestamps are older than an hour, but retention counts from the append.
         await tab.Button("Change retention.ms").ClickAsync();
-        await tab.EnterAsync("New value", "3600000");
+        await tab.EnterAsync("New value", "1h");
+        await tab.SeesAsync("records are kept for 1 hour, instead of for 7 days.Nothing is due for deletion now.");
+        await tab.Button("Change anyway").ClickAsync();
         await tab.SeesAsync("Changed retention.ms");
         await tab.Button("Change retention.ms").ClickAsync();
         await tab.EnterAsync("New value", "7ms");

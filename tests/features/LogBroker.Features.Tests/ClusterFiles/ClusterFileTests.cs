@@ -187,7 +187,7 @@ public sealed class ClusterFileTests : IDisposable
     public async Task A_plan_names_the_records_that_its_settings_delete()
     {
         await using Target target = await Target.StartAsync();
-        (await target.Apply("defaults: {retention.ms: -1}\ntopics: {own: , inherits: , safe: , table: }")).MustSucceed();
+        (await target.Apply("defaults: {retention.ms: -1}\ntopics: {own: , inherits: , later: , safe: , table: }")).MustSucceed();
         foreach (string topic in await target.Topics())
         {
             (await target.Run($"produce {topic} -i jsonl", OldRecord)).MustSucceed();
@@ -195,19 +195,22 @@ public sealed class ClusterFileTests : IDisposable
 
         CliRun plan = await target.Apply(
             """
-            defaults: {retention.ms: 2d}
+            defaults: {retention.ms: 0}
             topics:
-              own: {config: {retention.ms: 1d}}
+              own: {config: {retention.ms: 0}}
+              later: {config: {retention.ms: 1d}}
               safe: {config: {retention.ms: -1}}
               table: {config: {cleanup.policy: compact}}
             """,
             "--dry-run");
         Assert.Equal(
             [
-                "- deletes inherits: 1 record with timestamps older than 2d", "- deletes own: 1 record with timestamps older than 1d",
+                "- deletes inherits: up to 1 of 1 record, written more than 0 milliseconds ago",
+                "- deletes own: up to 1 of 1 record, written more than 0 milliseconds ago",
                 "- deletes table: all but the newest record of each key",
             ],
             plan.MustSucceed().Error.Split('\n').Where(line => line.StartsWith('-')));
+        Assert.Contains("warning: later: records are kept for 1 day, instead of forever", plan.Error, StringComparison.Ordinal);
     }
 
     /// <summary>Stops a plan after each of its stages, as an interruption may.</summary>

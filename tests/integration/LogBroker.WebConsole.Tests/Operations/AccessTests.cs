@@ -123,9 +123,9 @@ public sealed class AccessTests(Chromium browser, SecuredCluster cluster)
                 await tab.Field("User").FillAsync("importer");
                 await tab.Field("Client id").FillAsync("*");
                 await tab.EnterAsync("Produce rate", "fast");
-                await tab.SeesAsync("is not a number above 0");
+                await tab.SeesAsync("Write a number with a unit");
                 await tab.CheckLayoutAsync("new-quota");
-                await tab.EnterAsync("Produce rate", "1234567");
+                await tab.EnterAsync("Produce rate", "1234567 B");
             },
             "Set limits of user importer with each client id?", "Set limits", Missing, "set quota producer_byte_rate=1234567");
         await users.Admin.CheckLayoutAsync("quotas");
@@ -138,7 +138,7 @@ public sealed class AccessTests(Chromium browser, SecuredCluster cluster)
             },
             "Consume ratenone2.0 MiB/s", "Set limits", Missing, "set quota consumer_byte_rate=2097152");
 
-        // The form shows 1.2 MiB/s, which must not replace the exact limit.
+        // The list shows 1.2 MiB/s, which must not replace the exact limit.
         Assert.Equal(1_234_567, Assert.Single(await cluster.Admin.Access.ListQuotasAsync(Cancellation)).Values["producer_byte_rate"]);
         await users.DoAsync(
             tab => tab.Button("Delete user importer with each client id").ClickAsync(),

@@ -10,8 +10,14 @@ public sealed class TwoUsers(SecuredCluster cluster, Tab viewer, Tab admin) : IA
 
     public Tab Admin => admin;
 
-    public static async Task<TwoUsers> OpenAsync(Chromium browser, SecuredCluster cluster, string path) =>
-        new(cluster, await cluster.SignInAsync(browser, "viewer", path), await cluster.SignInAsync(browser, "admin", path));
+    /// <summary>The viewer's page cannot learn its permissions, so its buttons stay enabled, and the broker has to refuse.</summary>
+    public static async Task<TwoUsers> OpenAsync(Chromium browser, SecuredCluster cluster, string path)
+    {
+        Tab viewer = await cluster.SignInAsync(browser, "viewer", path);
+        await viewer.Page.RouteAsync("**/api/permissions", route => route.AbortAsync());
+        await viewer.Page.ReloadAsync();
+        return new TwoUsers(cluster, viewer, await cluster.SignInAsync(browser, "admin", path));
+    }
 
     public Task GoAsync(string path) => Task.WhenAll(viewer.Page.GotoAsync(path), admin.Page.GotoAsync(path));
 
