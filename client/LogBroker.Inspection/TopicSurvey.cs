@@ -2,6 +2,16 @@ using LogBroker.Client;
 
 namespace LogBroker.Inspection;
 
+/// <summary>A topic as its leaders describe it.</summary>
+/// <param name="Topic">The description.</param>
+/// <param name="Unreported">The partitions that no leader has described.</param>
+internal sealed record SurveyedTopic(TopicDescription Topic, HashSet<int> Unreported)
+{
+    /// <summary>False if the partition's offsets and size are missing, or are those of a follower.</summary>
+    public bool HasFigures(PartitionDescription partition) =>
+        partition.State == PartitionState.Online && !Unreported.Contains(partition.Partition);
+}
+
 /// <summary>
 /// Describes topics by querying their partitions' leaders. Other nodes learn a partition's end offset and size late or never, so their
 /// response is used only if the leader does not respond quickly.
@@ -21,14 +31,18 @@ internal sealed class TopicSurvey : IAsyncDisposable
 
     /// <summary>One topic.</summary>
     /// <exception cref="LogBrokerException">The topic does not exist, or no node responds.</exception>
-    public async Task<TopicDescription> GetAsync(string topic, CancellationToken ct)
+    public async Task<TopicDescription> GetAsync(string topic, CancellationToken ct) => (await SurveyAsync(topic, ct)).Topic;
+
+    /// <summary>One topic, and which of its leaders did not respond.</summary>
+    /// <exception cref="LogBrokerException">The topic does not exist, or no node responds.</exception>
+    public async Task<SurveyedTopic> SurveyAsync(string topic, CancellationToken ct)
     {
         TopicDescription first = await _client.Topics.GetAsync(topic, ct);
         Dictionary<int, string> addresses = await AddressesAsync(ct);
         int[] leaders = [.. first.Partitions.Select(p => p.LeaderNodeId).Where(addresses.ContainsKey).Distinct()];
         if (addresses.Count == 1)
         {
-            return first;
+            return new SurveyedTopic(first, Unreported: []);
         }
 
         TopicDescription?[] responses =
@@ -50,23 +64,24 @@ internal sealed class TopicSurvey : IAsyncDisposable
                     .ToDictionary(t => t.TopicId))));
         await foreach (TopicDescription topic in _client.Topics.ListAsync(includeInternal, ct))
         {
-            yield return Merge(topic, responses.Select(s => (s.Node, s.ById.GetValueOrDefault(topic.TopicId))));
+            yield return Merge(topic, responses.Select(s => (s.Node, s.ById.GetValueOrDefault(topic.TopicId)))).Topic;
         }
     }
 
     public ValueTask DisposeAsync() => _quick.DisposeAsync();
 
     /// <summary>Replaces each partition's description with the one from the node that claims to lead it.</summary>
-    internal static TopicDescription Merge(TopicDescription first, IEnumerable<(int Node, TopicDescription? Reported)> reports)
+    internal static SurveyedTopic Merge(TopicDescription first, IEnumerable<(int Node, TopicDescription? Reported)> reports)
     {
         ILookup<int, PartitionDescription> leaders = reports
             .Where(w => w.Reported is not null && w.Reported.TopicId == first.TopicId)
             .SelectMany(w => w.Reported!.Partitions.Where(p => p.LeaderNodeId == w.Node))
             .ToLookup(p => p.Partition);
-        return first with
+        TopicDescription merged = first with
         {
             Partitions = [.. first.Partitions.Select(p => leaders[p.Partition].MaxBy(l => l.LeaderEpoch) is { } leader ? leader : p)],
         };
+        return new SurveyedTopic(merged, [.. first.Partitions.Select(p => p.Partition).Where(p => !leaders.Contains(p))]);
     }
 
     private async Task<Dictionary<int, string>> AddressesAsync(CancellationToken ct) => _addresses ??=

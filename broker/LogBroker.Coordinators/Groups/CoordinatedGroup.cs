@@ -22,6 +22,9 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
 
     public long Rebalances => Classic?.Rebalances ?? Machine.Rebalances;
 
+    /// <summary>How often an operator has set its offsets at this coordinator. Rates must not count those jumps as commits.</summary>
+    public int Resets { get; set; }
+
     /// <summary>The group as Kafka's tools show it.</summary>
     public KafkaGroupInfo Kafka => this switch
     {

@@ -7,7 +7,11 @@ namespace LogBroker.Coordinators;
 /// <param name="Members">The member count.</param>
 /// <param name="Rebalances">How often the target assignment changed on this coordinator.</param>
 /// <param name="Partitions">Owned or committed partitions; offset -1 where nothing is committed yet.</param>
-internal sealed record GroupSnapshot(string Group, int Members, long Rebalances, IReadOnlyList<StoredOffset> Partitions);
+internal sealed record GroupSnapshot(string Group, int Members, long Rebalances, IReadOnlyList<StoredOffset> Partitions)
+{
+    /// <summary>See <see cref="CoordinatedGroup.Resets"/>.</summary>
+    public int Resets { get; init; }
+}
 
 /// <summary>
 /// Lists and describes groups. A response shows the state at request time and is sent once that state is committed: the machines run ahead
@@ -99,6 +103,6 @@ internal sealed class GroupDescriptions(LocalNode self, CoordinatorRuntime runti
         HashSet<TopicPartition> abandoned = [.. group.OffsetsUnusedSince(self.WallClockMs - OffsetExpiry.AbandonedAfterMs)];
         IEnumerable<StoredOffset> partitions = PartitionsOf(group, group.DescribeAt(self.MonotonicMs, groups.Topics))
             .Where(p => p.Holder.Length > 0 || !abandoned.Contains(p.Stored.Partition)).Select(p => p.Stored);
-        return new GroupSnapshot(group.Id, group.MembersCount, group.Rebalances, [.. partitions]);
+        return new GroupSnapshot(group.Id, group.MembersCount, group.Rebalances, [.. partitions]) { Resets = group.Resets };
     }
 }

@@ -104,7 +104,9 @@ internal sealed class GroupOffsets(
             entries.Add((targets[i].Partition, offset < 0 ? null : new CommittedEntry(offset, -1, "", nowMs, topics[i])));
         }
 
-        writer.Write(groups.FindOrAdd(id), entries, e => response(e is null ? changes : e));
+        group = groups.FindOrAdd(id);
+        group.Resets++;
+        writer.Write(group, entries, e => response(e is null ? changes : e));
     });
 
     /// <summary>Deletes an empty group, and responds after the commit. Thread-safe.</summary>

@@ -15,6 +15,9 @@ public readonly record struct GroupTopicLag(
 {
     /// <summary>The offsets after the lag that open transactions hold back; null while unknown for a partition.</summary>
     public long? HeldBack { get; init; }
+
+    /// <summary>Changes when an operator sets the group's offsets.</summary>
+    public int Resets { get; init; }
 }
 
 /// <summary>
@@ -162,6 +165,7 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
         reader.Lag = new GroupTopicLag(group.Group, topic.Name, group.Members, isKnown ? records : null, null, committed, commits)
         {
             HeldBack = heldBack,
+            Resets = group.Resets,
         };
         reader.Pass = _pass;
         reader.Worst = worst;

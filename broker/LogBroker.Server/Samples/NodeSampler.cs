@@ -158,6 +158,13 @@ internal sealed partial class NodeSampler(Broker broker, NodeTraffic traffic, Ti
     {
         SampleSubject subject = Store.Find(SampleKind.Group, group.Group, group.Topic);
         subject.HeldBack = group.HeldBack ?? double.NaN;
+        if (subject.Resets != group.Resets)
+        {
+            subject.Resets = group.Resets;
+            subject.SlotBeforeReset = subject.LastSlot;
+            subject.ForgetTotals();
+        }
+
         double committed = subject.GrowthTo(group.Committed, 0, group.CommittedPartitions).First;
         Store.Add(subject, group.Records ?? double.NaN, committed / seconds, (group.AgeMs / 1000.0) ?? double.NaN, group.Members);
     }

@@ -83,8 +83,11 @@ internal struct SampleRing
     public readonly double Current(SampleSummary summary, long last) =>
         _points is null || summary == SampleSummary.Last ? Latest : Summarize(summary, last - SlotsPerCoarsePoint + 1, last);
 
-    /// <summary>Returns the change per slot over the last 12 samples, by least squares; NaN with fewer than three samples.</summary>
-    public readonly double Slope(long last)
+    /// <summary>
+    /// Returns the change per slot, by least squares, over those of the last 12 samples that follow the slot <paramref name="after"/>; NaN
+    /// with fewer than three samples.
+    /// </summary>
+    public readonly double Slope(long last, long after = 0)
     {
         if (_points is null)
         {
@@ -96,7 +99,7 @@ internal struct SampleRing
         double sumY = 0;
         double sumXx = 0;
         double sumXy = 0;
-        for (int x = 0; x > -SlotsPerCoarsePoint; x--)
+        for (int x = 0; x > -SlotsPerCoarsePoint && last + x > after; x--)
         {
             double y = (double)_points[(last + x) % Points] - (float)Latest;
             if (!double.IsNaN(y))

@@ -135,7 +135,7 @@ internal sealed class SampleStore(long intervalMs)
                     {
                         measure != SampleMeasure.Lag ? []
                             : isHidden ? [float.NaN]
-                            : Array.ConvertAll(subjects, s => (float)(s.Rings[ring].Slope(_slot) * 1000 / intervalMs)),
+                            : Array.ConvertAll(subjects, s => (float)(s.Rings[ring].Slope(_slot, s.SlotBeforeReset) * 1000 / intervalMs)),
                     },
                 });
             }

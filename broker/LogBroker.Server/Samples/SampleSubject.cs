@@ -22,6 +22,12 @@ internal sealed class SampleSubject(SampleKind kind, string name, string topic)
     /// <summary>Of a group: the offsets that open transactions held back at the last sample; NaN if unknown.</summary>
     public double HeldBack { get; set; } = double.NaN;
 
+    /// <summary>Of a group: its count of resets at the last sample.</summary>
+    public int Resets { get; set; }
+
+    /// <summary>Of a group: the slot of the last sample before a reset. Its trend comes from later samples.</summary>
+    public long SlotBeforeReset { get; set; }
+
     /// <summary>Tells a topic from an earlier one of the same name.</summary>
     public int Generation { get; init; }
 

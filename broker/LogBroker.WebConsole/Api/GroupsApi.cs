@@ -11,7 +11,16 @@ internal static class GroupsApi
     public static async Task<object> DescribeAsync(ApiCall call)
     {
         GroupDescription group = await call.Client.Groups.DescribeAsync(call.Required("group"), call.Cancellation);
-        return new { Group = group, Lag = await LagAsync(call, group.Group), Transactions = await BlockersAsync(call, group) };
+        Task<BlockingTransaction[]?> blockers = BlockersAsync(call, group);
+        return new
+        {
+            Group = group,
+            Lag = await LagAsync(call, group.Group),
+            Transactions = await blockers,
+            DeletedUnread = group.Partitions.Where(p => p.Committed >= 0 && p.Committed < p.LogStart)
+                .Select(p => new { p.Topic, p.Partition, Records = p.Gaps.RecordsBetween(p.Committed, p.LogStart) })
+                .Where(p => p.Records > 0),
+        };
     }
 
     public static async Task<object> DeleteAsync(ApiCall call)
@@ -45,17 +54,22 @@ internal static class GroupsApi
     }
 
     /// <summary>
-    /// Lists the transactions that have blocked the group's reads for over a second; empty if the query fails or times out.
+    /// Lists the transactions that have blocked the group's reads for over a second; null if the query fails or times out.
     /// </summary>
-    private static async Task<BlockingTransaction[]> BlockersAsync(ApiCall call, GroupDescription group)
+    private static async Task<BlockingTransaction[]?> BlockersAsync(ApiCall call, GroupDescription group)
     {
+        if (group.Partitions.All(p => p.HeldBack is null or 0))
+        {
+            return [];
+        }
+
         try
         {
             return await BlockingTransaction.ListAsync(call.Session.FastClient, group, call.Time, call.Cancellation);
         }
         catch (LogBrokerException)
         {
-            return [];
+            return null;
         }
     }
 

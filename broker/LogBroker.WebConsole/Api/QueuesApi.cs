@@ -6,6 +6,7 @@ namespace LogBroker.WebConsole;
 internal static class QueuesApi
 {
     private const int LettersMax = 50;
+    private const int PendingMax = 1_000;
 
     public static async Task<object> ListAsync(ApiCall call)
     {
@@ -41,13 +42,14 @@ internal static class QueuesApi
         return await call.Client.Queues.UpdateAsync(call.Required("queue"), update, validateOnly: false, call.Cancellation);
     }
 
-    /// <summary>The first dead letters that have not been redriven, and how many of a deleted queue of this name come before.</summary>
+    /// <summary>Counts the pending dead letters, and returns the first. Those of a deleted queue of this name are counted apart.</summary>
     public static async Task<object> DeadLettersAsync(ApiCall call)
     {
         QueueDefinition queue = await call.Client.Queues.GetAsync(call.Required("queue"), call.Cancellation);
         var rows = new RecordRows(call);
         List<object> letters = [];
         long ofEarlierQueues = 0;
+        int count = 0;
         IAsyncEnumerable<QueueDeadLetter> pending = queue.DeadLetterTopic is null
             ? AsyncEnumerable.Empty<QueueDeadLetter>()
             : call.Client.Queues.ReadDeadLettersAsync(queue.Name, includeEarlierQueues: true, call.Cancellation);
@@ -59,8 +61,12 @@ internal static class QueuesApi
                 continue;
             }
 
-            letters.Add(new { Record = await rows.OfAsync(dead.Record), Origin = dead.Letter with { Details = "" } });
-            if (letters.Count > LettersMax)
+            if (letters.Count < LettersMax)
+            {
+                letters.Add(new { Record = await rows.OfAsync(dead.Record), Origin = dead.Letter with { Details = "" } });
+            }
+
+            if (++count > PendingMax)
             {
                 break;
             }
@@ -69,8 +75,10 @@ internal static class QueuesApi
         return new
         {
             Topic = queue.DeadLetterTopic,
-            Letters = letters.Take(LettersMax),
-            HasMore = letters.Count > LettersMax,
+            Letters = letters,
+            HasMore = count > LettersMax,
+            Pending = Math.Min(count, PendingMax),
+            HasMorePending = count > PendingMax,
             OfEarlierQueues = ofEarlierQueues,
         };
     }

@@ -37,6 +37,7 @@ internal static class Routes
         ["GET topic-schemas"] = Unary(ProduceApi.SchemasAsync),
         ["POST record-plan"] = Unary(ProduceApi.PlanAsync),
         ["POST record"] = Unary(ProduceApi.ProduceAsync),
+        ["GET letter-state"] = Unary(LetterState.DescribeAsync),
         ["GET table"] = Unary(TableApi.FindAsync),
         ["GET groups"] = Unary(GroupList.ListAsync),
         ["GET group"] = Unary(GroupsApi.DescribeAsync),

@@ -7,14 +7,15 @@ internal static class TopicsApi
 {
     public static async Task<object> DescribeAsync(ApiCall call)
     {
-        TopicDescription topic = await call.Session.Topics.GetAsync(call.Topic, call.Cancellation);
+        SurveyedTopic surveyed = await call.Session.Topics.SurveyAsync(call.Topic, call.Cancellation);
+        TopicDescription topic = surveyed.Topic;
 
         // A user who may not read the configuration gets none.
         IEnumerable<TopicConfigEntry> optional = topic.Config.Count == 0 ? []
             : call.Host.OptionalTopicSettings.Select(s => new TopicConfigEntry(s.Key, s.Value, ConfigOrigin.Default, s.Documentation));
         return new
         {
-            Summary = TopicSummary.Of(topic),
+            Summary = TopicSummary.Of(surveyed),
             topic.TopicId,
             Config = topic.Config.UnionBy(optional, entry => entry.Key).OrderBy(entry => entry.Key, StringComparer.Ordinal),
         };
@@ -23,7 +24,8 @@ internal static class TopicsApi
     /// <summary>Lists a topic's partitions. Replica progress comes from the leaders, because only they know it.</summary>
     public static async Task<object> PartitionsAsync(ApiCall call)
     {
-        TopicDescription topic = await call.Session.Topics.GetAsync(call.Topic, call.Cancellation);
+        SurveyedTopic surveyed = await call.Session.Topics.SurveyAsync(call.Topic, call.Cancellation);
+        TopicDescription topic = surveyed.Topic;
         ClusterMetadata cluster = await call.Client.Cluster.GetMetadataAsync(cancellationToken: call.Cancellation);
         var leaders = cluster.Nodes.Where(node => node.Address.Length > 0 && topic.Partitions.Any(p => p.LeaderNodeId == node.NodeId));
         var reported = await Task.WhenAll(leaders.Select(async node =>
@@ -44,13 +46,10 @@ internal static class TopicsApi
             p.LeaderNodeId,
             p.LeaderEpoch,
             p.ReplicaNodeIds,
-            p.LogStartOffset,
-            p.HighWatermark,
-            p.SizeBytes,
-            p.ArchivedBytes,
+            Figures = surveyed.HasFigures(p) ? new { p.LogStartOffset, p.HighWatermark, p.SizeBytes, p.ArchivedBytes } : null,
             p.State,
             Detail = p is { Detail: "", LeaderNodeId: > 0 } && !led.Contains(p.Partition)
-                ? $"node {p.LeaderNodeId} has not reported: replica progress is unknown"
+                ? $"node {p.LeaderNodeId} has not reported: offsets and replica progress are unknown"
                 : p.Detail,
             Progress = led[p.Partition].MaxBy(leader => leader.LeaderEpoch)?.Replicas ?? [],
         });

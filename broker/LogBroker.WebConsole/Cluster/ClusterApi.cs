@@ -15,6 +15,7 @@ internal static class ClusterApi
         Task<object?> moving = MovesAsync(call);
         SurveyView view = await NodeSurvey.RunAsync(call.Session.FastClient, call.Client, topic: null, call.Cancellation);
         PartitionView[] userPartitions = [.. view.Partitions.Where(p => !p.IsInternal)];
+        PartitionView[] troubled = [.. view.Partitions.Where(p => p.State != PartitionState.Online || p.IsUnderReplicated)];
         return new
         {
             view.ClusterId,
@@ -22,8 +23,8 @@ internal static class ClusterApi
             ClusterHealth.Of(view).Findings,
             Topics = userPartitions.DistinctBy(p => p.Topic).Count(),
             Partitions = userPartitions.Length,
-            Troubled = view.Partitions.Where(p => p.State != PartitionState.Online || p.IsUnderReplicated)
-                .OrderBy(p => p.IsInternal).ThenBy(p => p.State == PartitionState.Online).Take(TroubledMax)
+            TroubledCount = troubled.Length,
+            Troubled = troubled.OrderBy(p => p.IsInternal).ThenBy(p => p.State == PartitionState.Online).Take(TroubledMax)
                 .Select(p => new { p.Topic, p.Partition, p.LeaderNodeId, p.ReplicaNodeIds, p.Progress, p.State, p.Detail }),
             Moving = await moving,
         };

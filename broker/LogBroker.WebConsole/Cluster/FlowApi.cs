@@ -17,7 +17,7 @@ internal static class FlowApi
         var groups = LatestSamples.LagsAsync(call, SampleKind.Group);
         var queues = LatestSamples.LagsAsync(call, SampleKind.Queue);
         var connections = ConnectionsApi.QueryAsync(call, new ListConnectionsRequest { IncludeClosed = true });
-        (Dictionary<string, RecordRates> rates, _) = await LatestSamples.TopicsAsync(call);
+        (Dictionary<string, RecordRates> rates, IEnumerable<string> gaps) = await LatestSamples.TopicsAsync(call);
         Reader[] readers =
         [
             .. ReadersOf("group", (await groups).Lags.Where(lag => !IsIdleReplay(lag))).Concat(ReadersOf("queue", (await queues).Lags))
@@ -26,6 +26,7 @@ internal static class FlowApi
         Write[] writes = WritesOf((await connections).Responses.SelectMany(node => node.Response.Connections));
         string[] allTopics = [.. rates.Keys.Where(topic => !TopicName.IsInternal(topic))];
         Reader[] behind = [.. readers.TakeWhile(reader => reader.Lag.IsBehind()).Take(BehindMax)];
+        Reader[] unknown = [.. readers.Where(reader => reader.Lag.Records is null)];
         HashSet<string> used = [.. writes.Select(write => write.Topic), .. readers.SelectMany(r => r.Topics).Select(read => read.Topic)];
         HashSet<string> topics =
         [
@@ -40,18 +41,22 @@ internal static class FlowApi
                 .OrderByDescending(producer => producer.Sum(write => write.Rate)).ThenBy(producer => producer.Key, StringComparer.Ordinal)
                 .Take(RowsMax)
                 .Select(producer => new { Name = producer.Key, Topics = producer.Select(write => new { write.Topic, write.Rate }) }),
-            Topics = topics.Order(StringComparer.Ordinal).Select(topic => new { Name = topic, Rate = rates.GetValueOrDefault(topic).In }),
+            Topics = topics.Order(StringComparer.Ordinal)
+                .Select(topic => new { Name = topic, Rate = rates.TryGetValue(topic, out RecordRates known) ? known.In : (double?)null }),
             Readers = Pick(behind, readers, topics)
                 .Select(reader => reader with { Topics = reader.Topics.Where(read => topics.Contains(read.Topic)) }),
             Behind = behind.Select(reader => reader with { Topics = [] }),
+            Unknown = unknown.Take(BehindMax).Select(reader => new { reader.Kind, reader.Name }),
             Totals = new
             {
                 Producers = writes.DistinctBy(write => write.ClientId).Count(),
                 Topics = allTopics.Length,
                 Readers = readers.Length,
                 Behind = readers.TakeWhile(reader => reader.Lag.IsBehind()).Count(),
+                Unknown = unknown.Length,
             },
             OnlyOwn = (await connections).Responses.Any(node => node.Response.OnlyOwn),
+            Gaps = gaps,
         };
     }
 

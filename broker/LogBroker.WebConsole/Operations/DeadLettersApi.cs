@@ -22,10 +22,13 @@ internal static class DeadLettersApi
         string group = call.Required("group");
         var rows = new RecordRows(call);
         var found = new List<object>();
+        List<string> denied = [];
+        string[] without = call.Text("without")?.Split(',') ?? [];
         using var timeout = new CancellationTokenSource(ScanTimeMax, call.Time);
         using var scan = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, call.Cancellation);
         IReadOnlyList<GroupOffset> committed = await call.Client.Groups.GetCommittedAsync(group, call.Cancellation);
-        foreach (string topic in committed.Select(o => o.Topic).Distinct().Where(t => TopicName.Check(t + ".dead") is null).Take(TopicsMax))
+        IEnumerable<string> topics = committed.Select(o => o.Topic).Distinct().Where(t => TopicName.Check(t + ".dead") is null);
+        foreach (string topic in topics.Take(TopicsMax).Except(without))
         {
             List<object> letters = [];
             bool isCutShort = false;
@@ -44,6 +47,7 @@ internal static class DeadLettersApi
             catch (LogBrokerException e) when (e.Reason == ErrorCode.NotAuthorized)
             {
                 // The user may not know whether this topic has dead letters.
+                denied.Add(topic);
             }
 
             if (letters.Count > 0)
@@ -54,11 +58,11 @@ internal static class DeadLettersApi
 
             if (isCutShort)
             {
-                return new { Found = found, StoppedAt = topic };
+                return new { Found = found, Denied = denied, StoppedAt = topic };
             }
         }
 
-        return new { Found = found };
+        return new { Found = found, Denied = denied };
     }
 
     /// <summary>Counts the dead letters that a replay would handle. When the first one changes, a replay has started.</summary>

@@ -24,7 +24,7 @@ internal static class FilteredTail
             Limit = MatchesPerStep,
         };
         var rows = new RecordRows(call);
-        while (partitions.Length > 0)
+        while (true)
         {
             Dictionary<int, long> ends = (await call.Client.ListOffsetsAsync(call.Topic, Position.End, partitions, cancellation))
                 .ToDictionary(end => end.Partition, end => end.Offset);
@@ -36,8 +36,8 @@ internal static class FilteredTail
             long searched = starts.Sum(start => ends[start.Key] - start.Value) - unsearched;
             if (starts.Count > 0 || ends.Keys.Any(partition => !next.ContainsKey(partition)))
             {
-                await call.Exchange.SendAsync(
-                    new { Rows = matches, Cursor = ends, Searched = searched, Skipped = skipped, Undecoded = undecoded }, cancellation);
+                var step = new { Rows = matches, Cursor = ends, Searched = searched, Skipped = skipped, Undecoded = undecoded };
+                await call.Exchange.SendAsync(step, call.Cancellation);
             }
 
             foreach ((int partition, long end) in ends)

@@ -18,37 +18,66 @@ internal static class LiveTail
     private const int OverlapMax = 100;
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PartitionCheckInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>A tail that omits offline partitions ends after this time, so that the browser retries them in a new request.</summary>
-    private static readonly TimeSpan IncompleteTimeout = TimeSpan.FromSeconds(10);
-
-    /// <summary>Streams from the cursor's offsets until the browser disconnects.</summary>
+    /// <summary>
+    /// Streams from the cursor's offsets. It ends when a partition is added, goes offline or returns, and the browser then sends a new
+    /// request. The parameter partitionCount is the number of partitions when the tail began: later ones are read from their start.
+    /// </summary>
     public static async Task FollowAsync(ApiCall call)
     {
         Dictionary<int, long> next = (await call.Exchange.ReadAsync<Continuation>(Continuation.BytesMax)).Cursor ?? [];
-        var from = Position.BeforeEnd(Math.Clamp(RecordsPerPeriod / 2 / Math.Max(1, next.Count), 1, OverlapMax));
         (int[] online, PartitionDescription[] offline) = await RecordPage.PartitionsAsync(call);
-        await call.Exchange.SendAsync(
-            new { Offline = offline.Select(p => new { p.Partition, p.State }), new RecordRows(call).Layout }, call.Cancellation);
-        using var incomplete = new CancellationTokenSource(offline.Length > 0 ? IncompleteTimeout : Timeout.InfiniteTimeSpan, call.Time);
-        using var abort = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation, incomplete.Token);
-        try
+        long firstAdded = call.Partitions is null ? call.Number("partitionCount") ?? int.MaxValue : int.MaxValue;
+        foreach (int added in online.Where(partition => partition >= firstAdded))
         {
-            if (call.Text("query") is not null)
-            {
-                await FilteredTail.FollowAsync(call, online, next, abort.Token);
-            }
+            next.TryAdd(added, 0);
+        }
 
-            while (online.Length > 0)
+        await call.Exchange.SendAsync(
+            new
             {
-                var events = call.Client.ReadEventsAsync([call.Topic], from, until: null, online, PartitionPager.Options, abort.Token);
-                await SendUntilBusyAsync(call, events, next);
-                await Task.Delay(Period, call.Time, abort.Token);
+                Offline = offline.Select(p => new { p.Partition, p.State }),
+                PartitionCount = online.Length + offline.Length,
+                new RecordRows(call).Layout,
+            },
+            call.Cancellation);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation);
+        Task watching = WaitForChangeAsync(call with { Cancellation = stop.Token }, online, offline.Length);
+        Task sending = online.Length > 0 ? SendAsync(call, online, next, stop.Token) : watching;
+        Task first = await Task.WhenAny(watching, sending);
+        await stop.CancelAsync();
+        await Task.WhenAll(watching, sending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await first;
+    }
+
+    private static async Task WaitForChangeAsync(ApiCall call, int[] online, int offlineCount)
+    {
+        while (true)
+        {
+            await Task.Delay(PartitionCheckInterval, call.Time, call.Cancellation);
+            var now = await RecordPage.PartitionsAsync(call);
+            if (!now.Online.SequenceEqual(online) || now.Offline.Length != offlineCount)
+            {
+                return;
             }
         }
-        catch (OperationCanceledException) when (incomplete.IsCancellationRequested)
+    }
+
+    private static async Task SendAsync(ApiCall call, int[] partitions, Dictionary<int, long> next, CancellationToken stop)
+    {
+        if (call.Text("query") is not null)
         {
-            // The browser sends a new request.
+            await FilteredTail.FollowAsync(call, partitions, next, stop);
+            return;
+        }
+
+        var from = Position.BeforeEnd(Math.Clamp(RecordsPerPeriod / 2 / Math.Max(1, next.Count), 1, OverlapMax));
+        while (true)
+        {
+            var events = call.Client.ReadEventsAsync([call.Topic], from, until: null, partitions, PartitionPager.Options, stop);
+            await SendUntilBusyAsync(call, events, next);
+            await Task.Delay(Period, call.Time, stop);
         }
     }
 

@@ -19,13 +19,16 @@ internal static class RecordSearch
         Partitions = call.Partitions,
     };
 
-    /// <summary>Finds the newest matches before the cursor's offsets.</summary>
+    /// <summary>Finds the newest matches before the cursor's offsets or, with the parameter oldest, the oldest from them on.</summary>
     public static async Task RunAsync(ApiCall call)
     {
         Dictionary<int, long> cursor = (await call.Exchange.ReadAsync<Continuation>(Continuation.BytesMax)).Cursor ?? [];
         SearchQuery query = QueryOf(call);
         (int[] online, PartitionDescription[] offline) = await RecordPage.PartitionsAsync(call);
-        query = query with { Partitions = online, NewestFirst = true, UntilOffsets = cursor, Limit = MatchesPerPage };
+        query = query with { Partitions = online, Limit = MatchesPerPage };
+        query = call.Text("oldest") is null
+            ? query with { NewestFirst = true, UntilOffsets = cursor }
+            : query with { FromOffsets = cursor };
         IAsyncEnumerable<SearchEvent> events = call.Client.SearchEventsAsync(call.Topic, query, call.Cancellation);
         var rows = new RecordRows(call);
         await call.Exchange.SendAsync(new { Offline = offline.Select(p => new { p.Partition, p.State }), rows.Layout }, call.Cancellation);

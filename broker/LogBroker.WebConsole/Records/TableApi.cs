@@ -14,6 +14,11 @@ internal static class TableApi
         KeyType chosen = TypedKeys.TypeOf(call);
         string? text = call.Text("key");
         (KeyType Type, byte[] Bytes)[] keys = text is null ? [(KeyType.Text, [])] : TypedKeys.Parse(text, chosen);
+        if (text is not null && chosen == KeyType.Auto)
+        {
+            keys = [.. keys, .. (await SchemaKeys.EncodeAsync(call, table, text, RowsMax + 1)).Select(key => (KeyType.Auto, key))];
+        }
+
         bool isExact = text is not null && call.Text("exact") is not null;
         var decoded = new RecordRows(call);
         var rows = new List<RecordRow>();

@@ -24,6 +24,9 @@ internal enum LagTrend
     Stalled,
 
     Growing,
+
+    /// <summary>Most of the records that a queue has finished are dead, whatever its lag.</summary>
+    Failing,
 }
 
 /// <summary>The lag of a group or queue, and its direction over the last 12 samples. Null means unknown. Immutable.</summary>
@@ -43,8 +46,12 @@ internal sealed record Lag(double? Records, double? Seconds, double? Slope, doub
     /// <summary>The offsets after the lag that open transactions hold back from a group.</summary>
     public double? HeldBack { get; init; } = 0;
 
+    /// <summary>The part of a queue's rate that is dead records.</summary>
+    public double DeadRate { get; init; }
+
     public LagTrend Trend => this switch
     {
+        _ when DeadRate > Rate / 2 => LagTrend.Failing,
         { Records: null } or { Records: 0, HeldBack: null } => LagTrend.Unknown,
         { Records: 0, HeldBack: > 0 } => LagTrend.HeldBack,
         { Records: 0 } => LagTrend.CaughtUp,
@@ -65,7 +72,7 @@ internal sealed record Lag(double? Records, double? Seconds, double? Slope, doub
 
     /// <summary>Orders lags for attention: those that grow come before a larger one that an abandoned group has left.</summary>
     public (bool IsBehind, bool Grows, double Records) Urgency() =>
-        IsBehind() ? (true, Trend >= LagTrend.Stalled && Slope > 0, Records ?? 0) : default;
+        IsBehind() ? (true, Trend == LagTrend.Failing || (Trend >= LagTrend.Stalled && Slope > 0), Records ?? 0) : default;
 
     /// <summary>Adds the lag in another topic, or on another node.</summary>
     public Lag Plus(Lag other) => new(
@@ -76,5 +83,6 @@ internal sealed record Lag(double? Records, double? Seconds, double? Slope, doub
         IsEmpty && other.IsEmpty)
     {
         HeldBack = HeldBack + other.HeldBack,
+        DeadRate = DeadRate + other.DeadRate,
     };
 }

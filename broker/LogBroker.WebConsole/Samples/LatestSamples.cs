@@ -49,6 +49,10 @@ internal static class LatestSamples
                 {
                     lag = lag with { HeldBack = row < table.HeldBack.Count ? Rounded(table.HeldBack[row]) : null };
                 }
+                else
+                {
+                    lag = lag with { DeadRate = ValueOf(table, 3, row) ?? 0 };
+                }
 
                 // Nodes share a queue. Two report the same group only while its coordinator moves.
                 ref TopicLag? sum = ref CollectionsMarshal.GetValueRefOrAddDefault(lags, (table.Names[row], table.Topics[row]), out _);

@@ -18,6 +18,9 @@ internal sealed class SessionStore : IAsyncDisposable
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
+
+    /// <summary>Why the most recent sessions have ended, by id. A browser may return long after its session.</summary>
+    private readonly OrderedDictionary<string, string> _endReasons = new(StringComparer.Ordinal);
     private readonly IConsoleHost _host;
     private readonly TimeProvider _time;
     private readonly ITimer _sweeper;
@@ -28,7 +31,7 @@ internal sealed class SessionStore : IAsyncDisposable
         _host = host;
         _time = time;
         _withoutSignIn = new CallerSessions(host, ClientId, time);
-        _sweeper = time.CreateTimer(_ => EndAll(entry => EndReason(entry) is not null), null, SweepPeriod, SweepPeriod);
+        _sweeper = time.CreateTimer(_ => EndAll(EndReason), null, SweepPeriod, SweepPeriod);
     }
 
     /// <summary>The session of a request: that of its cookie, or else that of its certificate or of an anonymous caller.</summary>
@@ -44,7 +47,18 @@ internal sealed class SessionStore : IAsyncDisposable
         request.Request.Headers.Authorization = default;
         return _host.Methods.Count == 0 || _host.HasCertificate(request)
             ? await _withoutSignIn.UseAsync(request)
-            : throw new LogBrokerException(ErrorCode.Unauthenticated, "you are not signed in");
+            : throw new LogBrokerException(ErrorCode.Unauthenticated, SignOutReason(request) ?? "you are not signed in");
+    }
+
+    /// <summary>Why the cookie of a request without a session is no longer valid; null if it has no cookie.</summary>
+    public string? SignOutReason(HttpContext request)
+    {
+        lock (_lock)
+        {
+            return request.Request.Cookies[CookieName(request)] is { } id
+                ? _endReasons.GetValueOrDefault(id, "this node does not know your session, and may have restarted")
+                : null;
+        }
     }
 
     /// <summary>The session of a request's cookie, or null.</summary>
@@ -62,7 +76,7 @@ internal sealed class SessionStore : IAsyncDisposable
             string? moved = entry.Session.User.MayCallFrom(request) ? null : "your address has changed, and one of your ACLs names a host";
             if ((EndReason(entry) ?? moved) is { } why)
             {
-                End(id);
+                End(id, why);
                 throw new LogBrokerException(ErrorCode.Unauthenticated, why);
             }
 
@@ -81,7 +95,7 @@ internal sealed class SessionStore : IAsyncDisposable
             var own = _entries.Where(entry => entry.Value.Session.User.Name == user.Name).ToDictionary();
             if ((own.Count >= SessionsOfUserMax ? own : _entries.Count >= SessionsMax ? _entries : null) is { } full)
             {
-                End(full.MinBy(entry => entry.Value.UsedAt).Key);
+                End(full.MinBy(entry => entry.Value.UsedAt).Key, "there were too many sessions, and yours was idle longest");
             }
 
             _entries.Add(id, new Entry(new Session(_host, user, ClientId), _time.GetTimestamp()));
@@ -103,7 +117,7 @@ internal sealed class SessionStore : IAsyncDisposable
 
     public ValueTask DisposeAsync()
     {
-        EndAll(_ => true);
+        EndAll(_ => "the node is shutting down");
         _withoutSignIn.Dispose();
         return _sweeper.DisposeAsync();
     }
@@ -120,23 +134,35 @@ internal sealed class SessionStore : IAsyncDisposable
             ? "the session has expired"
             : entry.Session.User.Revalidate()?.Message;
 
-    private void EndAll(Func<Entry, bool> which)
+    /// <summary>Ends the sessions for which there is a reason.</summary>
+    private void EndAll(Func<Entry, string?> reasonOf)
     {
         lock (_lock)
         {
-            foreach (var entry in _entries.Where(entry => which(entry.Value)).ToList())
+            foreach ((string id, Entry entry) in _entries.ToList())
             {
-                End(entry.Key);
+                if (reasonOf(entry) is { } reason)
+                {
+                    End(id, reason);
+                }
             }
         }
     }
 
-    private void End(string? id)
+    private void End(string? id, string reason = "the session was ended in another tab")
     {
-        if (id is not null && _entries.Remove(id, out Entry? entry))
+        if (id is null || !_entries.Remove(id, out Entry? entry))
         {
-            _ = entry.Session.DisposeAsync().AsTask();
+            return;
         }
+
+        _endReasons[id] = reason;
+        if (_endReasons.Count > SessionsMax)
+        {
+            _endReasons.RemoveAt(0);
+        }
+
+        _ = entry.Session.DisposeAsync().AsTask();
     }
 
     private sealed record Entry(Session Session, long BegunAt)

@@ -47,7 +47,15 @@ internal sealed class SignInApi(IConsoleHost host, SessionStore sessions)
 
         // Only users with access see the version.
         bool hasAccess = user is not null || host.Methods.Count == 0;
-        await exchange.RespondAsync(new { user, hasCertificate, host.Methods, host.NodeId, Version = hasAccess ? host.Version : null });
+        await exchange.RespondAsync(new
+        {
+            user,
+            hasCertificate,
+            host.Methods,
+            host.NodeId,
+            Version = hasAccess ? host.Version : null,
+            SignOutReason = hasAccess ? null : sessions.SignOutReason(exchange.Context),
+        });
     }
 
     private async Task SignInAsync(Exchange exchange)

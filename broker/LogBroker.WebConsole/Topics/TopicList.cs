@@ -17,18 +17,13 @@ internal static class TopicList
         IEnumerable<TopicDescription> topics = nodes.Responses.Length > 0
             ? nodes.Responses[0].Response
             : await call.Client.Topics.ListAsync(hasInternal, call.Cancellation).ToListAsync(call.Cancellation);
-        if (nodes.Responses.Length > 1)
-        {
-            var reports = nodes.Responses.SelectMany(node => node.Response.Select(topic => (node.NodeId, Topic: (TopicDescription?)topic)))
-                .ToLookup(report => report.Topic!.TopicId);
-            topics = topics.Select(topic => TopicSurvey.Merge(topic, reports[topic.TopicId]));
-        }
-
+        var reports = nodes.Responses.SelectMany(node => node.Response.Select(topic => (node.NodeId, Topic: (TopicDescription?)topic)))
+            .ToLookup(report => report.Topic!.TopicId);
         return new
         {
             Topics = topics.Select(topic => new
             {
-                Summary = TopicSummary.Of(topic),
+                Summary = TopicSummary.Of(TopicSurvey.Merge(topic, reports[topic.TopicId])),
                 Rates = rates.TryGetValue(topic.Name, out RecordRates known) ? known : (RecordRates?)null,
             }),
             Gaps = gaps,

@@ -5,15 +5,20 @@ namespace LogBroker.WebConsole;
 /// <summary>The figures of a topic, for the list and for the heading of its page.</summary>
 internal static class TopicSummary
 {
-    public static object Of(TopicDescription topic) => new
+    public static object Of(TopicDescription topic) => Of(new SurveyedTopic(topic, Unreported: []));
+
+    public static object Of(SurveyedTopic surveyed) => Of(surveyed.Topic, [.. surveyed.Topic.Partitions.Where(surveyed.HasFigures)]);
+
+    private static object Of(TopicDescription topic, PartitionDescription[] counted) => new
     {
         topic.Name,
         topic.IsInternal,
         Partitions = topic.Partitions.Count,
         Replicas = topic.ReplicationFactor,
-        Records = topic.Partitions.Sum(p => p.Records),
-        Bytes = topic.Partitions.Sum(p => p.SizeBytes),
-        ArchivedBytes = topic.Partitions.Sum(p => p.ArchivedBytes),
+        Records = counted.Sum(p => p.Records),
+        Bytes = counted.Sum(p => p.SizeBytes),
+        ArchivedBytes = counted.Sum(p => p.ArchivedBytes),
+        Uncounted = topic.Partitions.Count - counted.Length,
         Offline = topic.Partitions.Count(p => p.State != PartitionState.Online),
         Mirror = topic.Mirror is { } mirror
             ? new { mirror.Source, Lag = MirrorText.Lag(mirror), IsStale = MirrorText.IsStale(mirror), mirror.LastReport?.Problem }

@@ -42,6 +42,18 @@ public sealed class LimitTests(Shop shop)
         Assert.Equal([true, false, .. Enumerable.Repeat(true, 16)], areIn);
     }
 
+    [Fact]
+    public async Task A_browser_that_returns_later_learns_why_its_session_has_ended()
+    {
+        var time = new FakeTimeProvider();
+        await using var console = new ConsoleApplication(new TrustingNode(), time, NullLogger.Instance);
+        string cookie = await SignInAsync(console, "ann");
+        time.Advance(TimeSpan.FromHours(2));
+        Assert.Contains("the session has expired", await DescribeSessionAsync(console, cookie));
+        Assert.Contains("may have restarted", await DescribeSessionAsync(console, cookie + "0"));
+        Assert.Contains("\"signOutReason\":null", await DescribeSessionAsync(console, ""));
+    }
+
     [HeavyFact]
     public async Task The_seventeenth_tail_is_refused_until_a_browser_leaves()
     {
@@ -85,13 +97,16 @@ public sealed class LimitTests(Shop shop)
         return call.Response.Headers.SetCookie.ToString().Split(';')[0];
     }
 
-    private static async Task<bool> IsSignedInAsync(ConsoleApplication console, string cookie)
+    private static async Task<bool> IsSignedInAsync(ConsoleApplication console, string cookie) =>
+        (await DescribeSessionAsync(console, cookie)).Contains("\"user\":\"", StringComparison.Ordinal);
+
+    private static async Task<string> DescribeSessionAsync(ConsoleApplication console, string cookie)
     {
         DefaultHttpContext call = SessionCall(HttpMethods.Get);
         using var response = new MemoryStream();
         (call.Request.Headers.Cookie, call.Response.Body) = (cookie, response);
         await console.ServeAsync(call);
-        return Encoding.UTF8.GetString(response.ToArray()).Contains("\"user\":\"", StringComparison.Ordinal);
+        return Encoding.UTF8.GetString(response.ToArray());
     }
 
     private static DefaultHttpContext SessionCall(string method) => new() { Request = { Method = method, Path = "/console/api/session" } };

@@ -35,7 +35,7 @@ public sealed class QueueTests(Chromium browser, Shop shop)
                 : Task.CompletedTask,
             cancellationToken: stop.Token);
         await Expect(tab.Page.Locator(".plot").Last).ToHaveAttributeAsync("aria-label", new Regex("Accepted at most [1-9]"));
-        await tab.SeesAsync("Accepted97Dead3");
+        await tab.SeesAsync("Accepted in total97Dead in total3Pending dead letters3");
         await Expect(tab.TableRow("gRPC")).ToHaveCountAsync(1);
         await Expect(tab.TableRow(Reason)).ToHaveCountAsync(3);
         await tab.CheckLayoutAsync("queue");
@@ -55,7 +55,7 @@ public sealed class QueueTests(Chromium browser, Shop shop)
         await tab.Page.GetByLabel("write a copy").CheckAsync();
         await tab.Button("Redrive").ClickAsync();
         await tab.SeesAsync("None to redrive in parcels.dead");
-        await tab.SeesAsync("Accepted100");
+        await tab.SeesAsync("Accepted in total100");
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => worker);
     }

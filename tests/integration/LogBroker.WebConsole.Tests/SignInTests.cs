@@ -44,6 +44,8 @@ public sealed class SignInTests(Chromium browser)
         await Expect(tab.Page.Locator("td.name")).ToHaveTextAsync(["orders"]);
 
         await admin.Access.SetUserAsync("shop", "another password", cancellation);
+        await tab.SeesAsync("Signed out: ");
+        await Expect(tab.Page.Locator(".notice")).ToContainTextAsync("password");
         await tab.Button("Use a token instead").ClickAsync();
         await tab.EnterAsync("Access token", provider.Token("admin"));
         await Expect(tab.Page.Locator("td.name")).ToHaveTextAsync(["orders", "salaries"]);

@@ -51,13 +51,14 @@ function moves({ count: all, moves: shown, throttleBytesPerSecond: throttle }) {
 
 function summary(cluster, isOld) {
     const answering = cluster.nodes.filter(node => node.status);
+    const logBytes = answering.reduce((sum, node) => sum + node.status.logBytes, 0);
     return [
         health(cluster, isOld),
         stats(
             ['Nodes online', isOld ? unknown : `${answering.length} of ${cluster.nodes.length}`],
             ['Topics', h('a', { href: '/console/topics' }, count(cluster.topics))],
             ['Partitions', count(cluster.partitions)],
-            ['Logs on disk', size(answering.reduce((sum, node) => sum + node.status.logBytes, 0))]),
+            ['Logs on disk', (answering.length < cluster.nodes.length ? '≥ ' : '') + size(logBytes)]),
     ];
 }
 
@@ -98,10 +99,13 @@ export function clusterView({ signal, session }) {
         update(details,
             section('Nodes', nodes.of(cluster.nodes),
                 h('small', 'Leads and replicas include internal topics. Cluster id: ', h('code', cluster.clusterId || unknown))),
+            !cluster.moving && h('p.faint', 'Whether partitions are being moved is unknown: the list of moves could not be read.'),
             cluster.moving?.count > 0 && moves(cluster.moving));
         return [
             summary(cluster, isOld),
-            cluster.troubled.length > 0 && section('Partitions that need attention', troubled.of(cluster.troubled)),
+            cluster.troubled.length > 0 && section('Partitions that need attention', troubled.of(cluster.troubled),
+                cluster.troubledCount > cluster.troubled.length
+                    && h('small', `These are ${count(cluster.troubled.length)} of ${count(cluster.troubledCount)}.`)),
         ];
     }
     firstStep.hidden = true;

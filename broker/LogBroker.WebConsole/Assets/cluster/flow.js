@@ -15,10 +15,12 @@ import { notice } from '../shared/widgets.js';
 /**
  * @typedef {object} Flow
  * @property {Producer[]} producers
- * @property {{ name: string, rate: number }[]} topics
+ * @property {{ name: string, rate: number | null }[]} topics
  * @property {Reader[]} readers
  * @property {Reader[]} behind The most urgent lags.
- * @property {Record<'producers' | 'topics' | 'readers' | 'behind', number>} totals
+ * @property {{ kind: string, name: string }[]} unknown The first readers whose lag is unknown.
+ * @property {Record<'producers' | 'topics' | 'readers' | 'behind' | 'unknown', number>} totals
+ * @property {string[]} gaps
  * @property {boolean} onlyOwn True if the producers of other users are hidden.
  */
 
@@ -93,18 +95,24 @@ function diagram({ topics, totals, ...flow }) {
         column('Groups and queues', readers.map(readerBox), totals.readers, 'None yet'));
 }
 
+/** @param {{ kind: string, name: string }} reader */
+const readerLink = ({ kind, name }) => h('a.strong', { href: readerAddress(kind, name) }, visible(name));
+
 /** @param {Flow} flow */
-export function lagNotice({ behind, totals }) {
+export function lagNotice({ behind, unknown, totals }) {
     const others = totals.behind - behind.length;
-    return h('div', behind.length > 0 && notice('warn',
-        behind.map(({ kind, name, lag }) =>
-            h('p', `The ${kind} `, h('a.strong', { href: readerAddress(kind, name) }, visible(name)), ` ${lagPredicate(lag)}`)),
+    return h('div', behind.length + unknown.length > 0 && notice('warn',
+        behind.map(reader => h('p', `The ${reader.kind} `, readerLink(reader), ` ${lagPredicate(reader.lag)}`)),
         others > 0 && h('small', `${counted(others, 'other is', 'others are')} behind too. `,
-            h('a', { href: '/console/groups' }, 'All groups by lag'))));
+            h('a', { href: '/console/groups' }, 'All groups by lag')),
+        unknown.length > 0 && h('p', 'The lag of ', unknown.map((reader, i) => [i > 0 && ', ', readerLink(reader)]),
+            totals.unknown > unknown.length && ` and ${counted(totals.unknown - unknown.length, 'other')}`,
+            ' is unknown, because the leader of a partition has not reported its end.')));
 }
 
 /** @param {Flow} flow */
 export const flowSection = flow => h('section',
     h('h2', 'Flow', h('span.faint', 'records per second')),
     diagram(flow),
+    flow.gaps.length > 0 && h('small', flow.gaps.join(' ')),
     flow.onlyOwn && h('small', 'You see only your own producers, because you have no permission to describe the cluster.'));

@@ -1,8 +1,7 @@
 // Lists the pending dead letters of a queue or a group.
-import { ask, topicAddress } from '../shared/api.js';
-import { fill, h } from '../shared/dom.js';
+import { ask, pause, topicAddress } from '../shared/api.js';
+import { h, update } from '../shared/dom.js';
 import { count, counted, time, unknown } from '../shared/format.js';
-import { onZoneChange } from '../shared/time-zone.js';
 import { failure, notice, section, table } from '../shared/widgets.js';
 import { addressOf, nameOf } from './letter.js';
 import { replay } from './replay.js';
@@ -39,7 +38,8 @@ export function letterTable({ topic, letters, hasMore }, button, actionOf) {
 }
 
 /**
- * A section of a group's page, which is empty without dead letters. Finding them reads their topics, so it does not refresh itself.
+ * A section of a group's page, which is empty without dead letters. Finding them reads their topics, so it pauses longer
+ * after a slow search.
  * @param {string} group
  * @param {AbortSignal} signal
  */
@@ -52,19 +52,33 @@ export function groupDeadLetters(group, signal) {
         return letterTable(found, h('button', { onclick: () => replay(placeOf(found.topic, first), first.origin, load) }, 'Replay…'));
     }
 
+    /** @type {string[]} A refusal is audited each time, so these topics are tried once. */
+    const denied = [];
+    let isDenied = false;
+
     async function load() {
         try {
-            const { found, stoppedAt } = await ask('GET group-dead-letters', { group }, { signal });
+            const response = await ask('GET group-dead-letters', { group, without: denied.join(',') }, { signal });
+            const { found, stoppedAt } = response;
+            denied.push(...response.denied);
             const warning = stoppedAt && notice('warn', `The search ran out of time in ${stoppedAt}.dead, so there may be more. `,
                 h('code', 'logbroker dead-letter list'), ' has no time limit.');
-            fill(element, (found.length > 0 || warning) && section('Dead letters', [warning, found.map(draw)]));
+            update(element, (found.length > 0 || warning) && section('Dead letters', [h('div', warning), found.map(draw)]));
         } catch (error) {
             // The group's page already reports a missing permission.
-            const isDenied = /** @type {{ code?: string }} */ (error).code === 'NOT_AUTHORIZED';
-            fill(element, !isDenied && section('Dead letters', failure(error)));
+            const { code } = /** @type {{ code?: string }} */ (error);
+            isDenied = code === 'NOT_AUTHORIZED';
+            update(element, !isDenied && section('Dead letters', failure(error)));
         }
     }
-    load();
-    onZoneChange(signal, load);
+
+    async function keepLoading() {
+        while (!signal.aborted && !isDenied) {
+            const begun = performance.now();
+            await load();
+            await pause(Math.max(3000, 5 * (performance.now() - begun)));
+        }
+    }
+    keepLoading();
     return element;
 }

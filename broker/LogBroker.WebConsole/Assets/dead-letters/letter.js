@@ -1,8 +1,8 @@
 // The part of an open record that says why it is a dead letter, and what can be done about it.
 import { ask, groupAddress, topicAddress, withQuery } from '../shared/api.js';
-import { h } from '../shared/dom.js';
+import { fill, h } from '../shared/dom.js';
 import { counted } from '../shared/format.js';
-import { confirm, notice } from '../shared/widgets.js';
+import { badge, confirm, notice } from '../shared/widgets.js';
 import { redrive } from './redrive.js';
 import { replay } from './replay.js';
 
@@ -47,14 +47,24 @@ export function deadLetterPanel(place, { origin, hasRecord }) {
         return h('div.dead-letter', h('div.summary',
             h('div', h('p.reason', origin.reason), h('p.faint', owner, ' never got these records, so there is nothing to replay.'))));
     }
+    const state = h('p');
+    const retry = queue ? h('button.primary', { onclick: () => redrive(queue, { place, origin }, loadState) }, 'Redrive in its queue…')
+        : h('button.primary', { onclick: () => replay(place, origin, loadState) }, 'Replay for its group…');
+
+    async function loadState() {
+        const { isPending, reason } = await ask('GET letter-state', place).catch(error => ({ isPending: null, reason: error.message }));
+        retry.hidden = isPending === false;
+        if (isPending === null) fill(state, h('small', 'Whether it is still pending is unknown', reason ? `: ${reason}` : '.'));
+        else fill(state, isPending ? badge('warn', 'Pending') : badge('note', queue ? 'Already redriven' : 'Already replayed'));
+    }
+    loadState();
     return h('div.dead-letter',
         h('div.summary',
             h('div', h('p.reason', origin.reason || 'No reason was given.'),
                 h('p.faint', owner, attempts > 0 ? ` gave up after ${counted(attempts, 'attempt')} on ` : ' could not deserialize ',
-                    h('a', { href: addressOf(origin) }, `the original, ${nameOf(origin)}`), '. ', h('code', origin.errorType))),
-            h('div.actions',
-                queue ? h('button.primary', { onclick: () => redrive(queue, { place, origin }) }, 'Redrive in its queue…')
-                    : h('button.primary', { onclick: () => replay(place, origin) }, 'Replay for its group…'),
+                    h('a', { href: addressOf(origin) }, `the original, ${nameOf(origin)}`), '. ', h('code', origin.errorType)),
+                state),
+            h('div.actions', retry,
                 hasRecord && h('button', { onclick: () => copy(place, origin) }, 'Copy to the topic…'))),
         origin.details && h('div.viewer', h('pre', { tabindex: 0, role: 'group', 'aria-label': 'Stack trace' }, origin.details)));
 }

@@ -23,8 +23,23 @@ function expand(isExpanded) {
 }
 
 export function navigation() {
-    const more = h('button', { 'aria-expanded': 'false', onclick: () => expand(more.ariaExpanded !== 'true') }, icon('more'), 'More');
-    return h('nav', { 'aria-label': 'Main' }, areas.map(([path, title]) => h('a', { href: `/console/${path}` }, icon(path), title)), more);
+    const entries = areas.map(([path, title]) => h('a', { href: `/console/${path}` }, icon(path), title));
+
+    /** The entries that appear come before the button, so Tab would pass them by. */
+    function toggle() {
+        const firstHidden = entries.find(entry => !entry.getClientRects().length);
+        expand(more.ariaExpanded !== 'true');
+        firstHidden?.focus();
+    }
+
+    /** @param {KeyboardEvent} event */
+    function onkeydown({ key }) {
+        if (key !== 'Escape' || more.ariaExpanded !== 'true') return;
+        expand(false);
+        more.focus();
+    }
+    const more = h('button', { 'aria-expanded': 'false', onclick: toggle }, icon('more'), 'More');
+    return h('nav', { 'aria-label': 'Main', onkeydown }, entries, more);
 }
 
 /**

@@ -10,15 +10,11 @@ import { count, counted, duration, unknown } from '../shared/format.js';
 import { kept } from '../shared/kept.js';
 import { list } from '../shared/list.js';
 import { deleteGroup, resetOffsets } from './group-dialogs.js';
+import { deletedNotice, listed, transactionNotices, unknownLagNotice } from './group-notices.js';
 import { heading, meter, notice, refreshed, section, stateBadge, stats } from '../shared/widgets.js';
 import { memberName, whyBehind } from './why-behind.js';
 
 const nameOf = ({ topic, partition }) => `${topic}/${partition}`;
-
-function listed(partitions) {
-    const byTopic = Map.groupBy(partitions, one => one.topic);
-    return [...byTopic].map(([topic, own]) => `${topic}: ${own.map(one => one.partition).join(', ')}`).join('; ') || 'none';
-}
 
 const memberColumns = [
     ['Member', one => [memberName(one), h('small', h('code', visible(one.memberId)))], 'name', memberName],
@@ -37,7 +33,7 @@ const partitionColumns = [
     ['Member', one => one.owner || unknown, 'wide', one => one.owner],
     ['Committed', one => count(one.committed), 'number.wide', one => one.committed],
     ['End', one => count(one.highWatermark), 'number.wide', one => one.highWatermark],
-    ['Lag', one => [h('span.gauge', count(one.records), meter(`Lag of ${nameOf(one)}`, one.records ?? 0, one.most)),
+    ['Lag', one => [h('span.gauge', count(one.records), one.records != null && meter(`Lag of ${nameOf(one)}`, one.records, one.most)),
         heldBackNote(one.heldBack)], 'number', one => one.records],
     ['Lag in time', one => duration(one.time), 'number', one => one.time],
 ];
@@ -64,9 +60,11 @@ function partitionRows(partitions, members) {
     return partitions.map(one => ({ ...one, most, owner: owners.get(one.memberId) }));
 }
 
-function blocker({ transactionalId, age, timeout, partitions }) {
-    return notice('warn', h('strong', `Reading waits for the transaction of ${visible(transactionalId)}, open for ${duration(age)}`),
-        h('small', `It has written to ${listed(partitions)}, and is aborted after ${duration(timeout)}.`));
+/** The sum over the partitions whose figure is known. */
+function sumOf(partitions, figure) {
+    const known = partitions.filter(one => one[figure] != null);
+    if (partitions.length && !known.length) return unknown;
+    return (known.length < partitions.length ? '≥ ' : '') + count(known.reduce((sum, one) => sum + one[figure], 0));
 }
 
 export function groupView({ query, signal }) {
@@ -89,7 +87,7 @@ export function groupView({ query, signal }) {
         load({ kind: 'topic', names: namesOrNone([...new Set(known.partitions.map(one => one.topic))]), measures: ['recordsIn'] }),
     ]);
     const load = () => Promise.all([ask('GET group', { group: id }, { signal }), ask('GET lag', { kind: 'group', name: id }, { signal })]);
-    const view = refreshed(signal, load, ([{ group, lag, transactions }, sampled]) => {
+    const view = refreshed(signal, load, ([{ group, lag, transactions, deletedUnread }, sampled]) => {
         known = group;
         history ??= historySection(charts, loadHistories, signal);
         const partitions = lag?.partitions ?? group.partitions.map(one => ({ ...one, records: one.lag }));
@@ -98,10 +96,10 @@ export function groupView({ query, signal }) {
             h('div', group.waitingFor && notice('warn',
                 h('strong', `The rebalance has waited for ${duration(group.waiting)}`),
                 h('small', `It waits for ${visible(group.waitingFor)}.`))),
-            h('div', transactions.map(blocker)),
+            h('div.findings', transactionNotices(transactions, partitions), deletedNotice(deletedUnread), unknownLagNotice(partitions)),
             stats(['State', stateBadge(group.state)], ['Members', count(group.members.length)],
-                ['Lag in records', count(lag?.records)], ['Lag in time', duration(lag?.time)],
-                ...(lag?.heldBack ? [['Held back', count(lag.heldBack)]] : [])),
+                ['Lag in records', sumOf(partitions, 'records')], ['Lag in time', duration(lag?.time)],
+                ...(partitions.some(one => one.heldBack) ? [['Held back', sumOf(partitions, 'heldBack')]] : [])),
             kept(deadLetters),
             kept(history),
             h('div', sampled.topics.length > 1 && section('Topics', topicList.of(sampled.topics))),

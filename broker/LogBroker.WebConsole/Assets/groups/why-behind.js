@@ -57,8 +57,8 @@ function reason(lag, members, partitions) {
         return members.length ? 'Its members are connected, but commit nothing. They may be stuck on a record, or paused.'
             : 'It has no members. Start its consumers, or delete the group if it is no longer needed.';
     }
+    if (!members.length) return 'It has no members now. Its offsets were moved by a former member, another client or a reset.';
     const rates = `Producers write ${perSecond(Math.max(0, (lag.rate || 0) + (lag.slope || 0)))}, and it commits ${perSecond(lag.rate)}.`;
-    if (!members.length) return `${rates} It has no members now.`;
     return lag.trend === 'shrinking' || !lagOf(partitions) ? rates : `${rates} ${cause(members, partitions)}`;
 }
 

@@ -4,16 +4,17 @@ import { letterTable, placeOf } from '../dead-letters/letter-table.js';
 import { redrive } from '../dead-letters/redrive.js';
 import { ask, topicAddress } from '../shared/api.js';
 import { h } from '../shared/dom.js';
-import { counted } from '../shared/format.js';
+import { count, counted, unknown } from '../shared/format.js';
 import { refreshed } from '../shared/widgets.js';
 
 /**
  * @param {string} queue
  * @param {AbortSignal} signal
  * @param {() => Promise<unknown>} changed Called after a redrive.
+ * @param {(pending: string) => void} onCounted
  * @returns {HTMLElement}
  */
-export function deadLetters(queue, signal, changed) {
+export function deadLetters(queue, signal, changed, onCounted) {
     const reload = () => Promise.all([list.reload(), changed()]);
 
     /** @param {import('../dead-letters/letter-table.js').Letters} found */
@@ -32,6 +33,17 @@ export function deadLetters(queue, signal, changed) {
         `Skipped ${counted(found.ofEarlierQueues, 'dead letter')} of a deleted queue that had the same name. To get them, add `,
         h('code', '--include-earlier'), ' to ', h('code', 'logbroker queue peek --dead'),
         ' or ', h('code', 'logbroker queue redrive'), '.')];
-    const list = refreshed(signal, () => ask('GET dead-letters', { queue }, { signal }), drawWithSkipped);
+
+    async function load() {
+        try {
+            const found = await ask('GET dead-letters', { queue }, { signal });
+            onCounted(count(found.pending) + (found.hasMorePending ? '+' : ''));
+            return found;
+        } catch (error) {
+            onCounted(unknown);
+            throw error;
+        }
+    }
+    const list = refreshed(signal, load, drawWithSkipped);
     return list;
 }

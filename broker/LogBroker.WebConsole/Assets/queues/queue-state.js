@@ -28,10 +28,14 @@ export const reasonOf = blockedBy => reasons[blockedBy] || ['warn', 'Blocked'];
 /**
  * @param {string} blockedBy
  * @param {Counts | null} counts
+ * @param {import('../samples/lag.js').Lag | null} lag Of the whole queue.
  */
-export function queueBadge(blockedBy, counts) {
+export function queueBadge(blockedBy, counts, lag) {
     if (blockedBy !== 'none') return badge(...reasonOf(blockedBy));
     if (!counts) return badge('note', 'Loading');
+    if (lag?.trend === 'failing' && counts.dead > 0) return badge('bad', 'Failing');
     if (!counts.unfinished) return badge('good', 'Idle');
-    return badge('good', counts.unfinished === counts.waiting ? 'Waiting' : 'Working');
+
+    // A job waits for its time, or for its next attempt after a failure.
+    return counts.unfinished === counts.waiting ? badge('note', 'Waiting') : badge('good', 'Working');
 }

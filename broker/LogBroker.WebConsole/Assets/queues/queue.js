@@ -6,7 +6,7 @@ import { ask, topicAddress } from '../shared/api.js';
 import { visible } from '../shared/bytes.js';
 import { deadLetters } from './dead-letters.js';
 import { fill, h, update } from '../shared/dom.js';
-import { count, counted, duration } from '../shared/format.js';
+import { count, counted, duration, unknown } from '../shared/format.js';
 import { list } from '../shared/list.js';
 import { filterButton, purgeButton } from './queue-dialogs.js';
 import { queueBadge, reasonOf, states } from './queue-state.js';
@@ -15,7 +15,7 @@ import { heading, notice, refreshed, section, stats } from '../shared/widgets.js
 /** @typedef {import('./queue-state.js').Counts} Counts */
 /** @typedef {import('../samples/lag.js').Lag} Lag */
 /** @typedef {{ topic: string, partition: number, blockedBy: string, detail: string, start: number, counts: Counts | null }} Partition */
-/** @typedef {import('../shared/list.js').Column<Partition>} PartitionColumn */
+/** @typedef {import('../shared/list.js').Column<Partition & { lag: Lag | null }>} PartitionColumn */
 /** @typedef {{ id: string, protocol: string, clientId: string, host: string, held: number }} Worker */
 /** @typedef {{ key: string, value: string, isDefault: boolean }} Setting */
 /**
@@ -36,7 +36,7 @@ const partitionColumns = [
         href: topicAddress(one.topic, 'records', { partition: one.partition, from: Math.max(0, one.start) }),
         title: 'The records from the first unfinished one on',
     }, nameOf(one)), 'name', nameOf],
-    ['State', one => queueBadge(one.blockedBy, one.counts), '', one => one.blockedBy],
+    ['State', one => queueBadge(one.blockedBy, one.counts, one.lag), '', one => one.blockedBy],
     ['Start', one => count(one.start), 'number.roomy', one => one.start],
     ...states.map(/** @returns {PartitionColumn} */ ([state, title]) =>
         [title, ({ counts }) => count(counts && counts[state]), state === 'ready' ? 'number' : 'number.wide',
@@ -70,20 +70,23 @@ function blockers(partitions) {
 /**
  * @param {Queue} queue
  * @param {Lag | null} lag
+ * @param {string} pendingLetters
  */
-function summary({ definition, partitions, total, isComplete }, lag) {
-    const sum = (/** @type {number} */ value) => (isComplete ? '' : '≥ ') + count(value);
+function summary({ definition, partitions, total, isComplete }, lag, pendingLetters) {
+    const hasCounts = isComplete || partitions.some(one => one.counts);
+    const bounded = (/** @type {string} */ figure) => (isComplete ? figure : `≥ ${figure}`);
+    const sum = (/** @type {number} */ value) => (hasCounts ? bounded(count(value)) : unknown);
     return [
         h('div.findings', blockers(partitions),
-            lag && isBehind(lag) && notice('warn', h('strong', `The queue ${lagPredicate(lag)}`)),
+            lag && isBehind(lag) && notice(lag.trend === 'failing' ? 'bad' : 'warn', h('strong', `The queue ${lagPredicate(lag)}`)),
             total.expired > 0 && notice('bad', h('strong', `${counted(total.expired, 'unfinished record')} deleted from the log`),
                 h('small', 'With the topic setting retention.queues=wait, retention waits for the queue.')),
             total.invalidSchedules > 0 && notice('warn',
                 h('strong', `${counted(total.invalidSchedules, 'record')} with an unreadable deliver-at header`),
                 h('small', 'Such a record is a dead letter. Write milliseconds since 1970, or ISO 8601 with an offset.'))),
         definition.filter && h('p', 'Delivers only records that match ', h('code', visible(definition.filter))),
-        stats(['Unfinished', sum(total.unfinished)], ['Oldest ready', duration(total.oldestReadyAge)],
-            ['Accepted', sum(total.accepted)], ['Dead', sum(total.dead)],
+        stats(['Unfinished', sum(total.unfinished)], ['Oldest ready', hasCounts ? bounded(duration(total.oldestReadyAge)) : unknown],
+            ['Accepted in total', sum(total.accepted)], ['Dead in total', sum(total.dead)], ['Pending dead letters', pendingLetters],
             ...(total.cancelled > 0 ? [['Cancelled', sum(total.cancelled)]] : []),
             ...(definition.filter || total.filtered > 0 ? [['Filtered out', sum(total.filtered)]] : []),
             ...(definition.filter ? [['Not examined yet', sum(total.unexamined)]] : [])),
@@ -116,6 +119,13 @@ export function queueView({ query, signal }) {
 
     /** @type {Queue | undefined} */
     let shown;
+    let pendingLetters = unknown;
+
+    /** @param {string} figure */
+    function onCounted(figure) {
+        pendingLetters = figure;
+        view.redraw();
+    }
     const history = () => historySection(charts, load => Promise.all([
         load({ kind: 'queue', names: [name], measures: [...states.map(([state]) => state), 'accepted', 'dead'] }),
         load({ kind: 'topic', names: namesOrNone(shown ? shown.definition.topics : []), measures: ['recordsIn'] }),
@@ -127,11 +137,12 @@ export function queueView({ query, signal }) {
         tables.classList.toggle('stale', isOld);
         shown = queue;
         if (!details.firstChild) {
-            fill(details, history(), tables, section('Dead letters', deadLetters(name, signal, view.reload)), settings);
+            fill(details, history(), tables, section('Dead letters', deadLetters(name, signal, view.reload, onCounted)), settings);
         }
-        update(tables, section('Partitions', partitions.of(queue.partitions)), section('Workers', workers.of(queue.workers)));
+        update(tables, section('Partitions', partitions.of(queue.partitions.map(one => ({ ...one, lag: lag.total })))),
+            section('Workers', workers.of(queue.workers)));
         update(settings, section('Settings', settingList.of(queue.definition.settings)));
-        return summary(queue, lag.total);
+        return summary(queue, lag.total, pendingLetters);
     };
     const view = refreshed(signal, load, draw);
     const actions = [filterButton(name, view.reload), purgeButton(name, view.reload)];

@@ -28,7 +28,7 @@ export function queuesView({ signal }) {
     /** @type {import('../shared/list.js').Column<Listed>[]} */
     const columns = [
         ['Queue', ({ name }) => h('a', { href: readerAddress('queue', name) }, visible(name)), 'name', ({ name }) => name],
-        ['State', ({ blockedBy, total }) => queueBadge(blockedBy, total), '', ({ blockedBy }) => blockedBy],
+        ['State', ({ blockedBy, total, lag }) => queueBadge(blockedBy, total, lag), '', ({ blockedBy }) => blockedBy],
         ['Topics', ({ topics }) => topicLinks(topics), 'topics.roomy', ({ topics }) => topics[0]],
         ['Workers', ({ workers }) => count(workers), 'number.roomy', ({ workers }) => workers],
         ['Unfinished', ({ name, total }) => lags.cell(name, count(total && total.unfinished)), 'number',
@@ -36,7 +36,7 @@ export function queuesView({ signal }) {
         ['Trend', ({ lag }) => trendBadge(lag), 'wide', ({ lag }) => trendRank(lag)],
         ['Oldest ready', ({ total }) => duration(total && total.oldestReadyAge), 'number.wide',
             ({ total }) => total && total.oldestReadyAge],
-        ['Dead', ({ total }) => count(total && total.dead), 'number.wide', ({ total }) => total && total.dead],
+        ['Dead in total', ({ total }) => count(total && total.dead), 'number.wide', ({ total }) => total && total.dead],
     ];
     const queues = list({
         noun: 'queue', columns, sort: 'queue',

@@ -8,12 +8,13 @@ import { badge, failure } from '../shared/widgets.js';
 const rowsMax = 300;
 const final = ['NOT_AUTHORIZED', 'UNAUTHENTICATED', 'UNKNOWN_TOPIC_OR_PARTITION', 'INVALID_ARGUMENT', 'INVALID_TOPIC'];
 
-export function follow({ topic, asked, signal, describe }) {
+export function follow({ topic, asked, signal }) {
     const parameters = { ...asked, topic, from: null, until: null };
     const list = recordList(topic, signal);
     const [status, notes, problem] = [h('p.status'), h('div'), h('div')];
     const state = {
-        phase: 'Connecting', isPaused: false, waiting: [], seen: 0, searched: 0, skipped: 0, undecoded: 0, cursor: asked.query && {},
+        phase: 'Connecting', isPaused: false, waiting: [], seen: 0, searched: 0, skipped: 0, undecoded: 0, dropped: 0,
+        cursor: asked.query && {}, partitionCount: null,
     };
 
     function togglePause() {
@@ -26,14 +27,17 @@ export function follow({ topic, asked, signal, describe }) {
         return state.seen ? counted(state.seen, 'new record') : `Waiting for new ${asked.query ? 'matches' : 'records'}`;
     }
 
+    const isHeld = () => state.isPaused || list.isInUse;
+
     function draw() {
-        const isHeld = state.isPaused || list.isInUse;
-        if (!isHeld && state.waiting.length) list.prepend(state.waiting.splice(0), rowsMax);
+        if (!isHeld() && state.waiting.length) list.prepend(state.waiting.splice(0), rowsMax);
         update(status,
-            state.phase !== 'Live' ? badge('warn', state.phase) : isHeld ? badge('note', 'Paused') : badge('good', 'Live'),
+            state.phase !== 'Live' ? badge('warn', state.phase) : isHeld() ? badge('note', 'Paused') : badge('good', 'Live'),
             h('span', tally(),
                 state.skipped > 0 && `, ${counted(state.skipped, 'offset')} skipped to keep up, or deleted`,
                 state.undecoded > 0 && `, ${counted(state.undecoded, 'record')} may match too but cannot be decoded`,
+                state.dropped > 0
+                    && `, ${counted(state.dropped, 'record')} left out, because a pause keeps only the newest ${rowsMax}`,
                 list.isInUse && '. The list is paused while you inspect a record.'),
             h('button.small', { onclick: togglePause }, state.isPaused ? 'Resume' : 'Pause'));
     }
@@ -45,12 +49,15 @@ export function follow({ topic, asked, signal, describe }) {
             list.append(page.rows);
             list.showLinked();
             state.cursor = page.ends;
+            state.partitionCount = Object.keys(page.ends).length + page.offline.length;
         }
-        for await (const lines of stream('POST tail', parameters, { body: { cursor: state.cursor }, signal: over })) {
+        const resumed = { ...parameters, partitionCount: state.partitionCount };
+        for await (const lines of stream('POST tail', resumed, { body: { cursor: state.cursor }, signal: over })) {
             // A filtered tail is live once it has the offsets to start from.
             if (!asked.query || Object.keys(state.cursor).length || lines.some(line => line.cursor)) state.phase = 'Live';
             update(problem);
-            for (const { offline, layout } of lines.filter(line => line.offline)) {
+            for (const { offline, layout, partitionCount } of lines.filter(line => line.offline)) {
+                state.partitionCount ??= partitionCount;
                 update(notes, offlineNotice(offline));
                 list.layOut(layout);
                 list.showLinked();
@@ -69,7 +76,9 @@ export function follow({ topic, asked, signal, describe }) {
                 state.seen++;
                 state.skipped += skipped;
             }
-            list.offer(state.waiting.splice(0, state.waiting.length - rowsMax));
+            const dropped = state.waiting.splice(0, state.waiting.length - rowsMax);
+            if (isHeld()) state.dropped += dropped.length;
+            list.offer(dropped);
         }
     }
 
@@ -87,9 +96,8 @@ export function follow({ topic, asked, signal, describe }) {
         }
     }
 
-    let described = 0;
-    const timers = [setInterval(draw, 250), setInterval(() => described !== (described = state.seen + state.searched) && describe(), 3000)];
-    signal.addEventListener('abort', () => timers.forEach(clearInterval));
+    const timer = setInterval(draw, 250);
+    signal.addEventListener('abort', () => clearInterval(timer));
     list.element.classList.add('tail');
     draw();
     run();

@@ -1,5 +1,6 @@
 // A list of records, each of which opens in place. The URL names the record that was opened last.
 import { columnPicker, titleOf } from './columns.js';
+import { unescaped } from '../shared/bytes.js';
 import { fill, h } from '../shared/dom.js';
 import { size, time } from '../shared/format.js';
 import { keepInAddress } from '../shared/list.js';
@@ -29,9 +30,12 @@ function preview(bytes, word, none) {
     return [bytes.type && h('span.tag', bytes.type), marked(bytes.text, word)];
 }
 
+/** A key stays as it is stored, so that it can be looked up. */
+const readable = value => (value && /^\s*[{["]/.test(value.text) ? { ...value, text: unescaped(value.text) } : value);
+
 const valueOf = ({ failure, found, value }, word) => [
     failure != null && h('span.failure', failure || 'failed'),
-    found ? [h('span.tag', titleOf(found.name)), marked(found.text, word)] : preview(value, word, 'tombstone'),
+    found ? [h('span.tag', titleOf(found.name)), marked(found.text, word)] : preview(readable(value), word, 'tombstone'),
 ];
 
 const keyLetters = ({ key }) => (!key ? 4 : key.isHex ? key.text.length * 1.5 + 6 : key.text.length + (key.type ? key.type.length + 3 : 0));

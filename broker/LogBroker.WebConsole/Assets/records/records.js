@@ -1,6 +1,7 @@
 // The records of a topic: the controls, and pages of them. The address has all that the controls say.
 import { ask, callAddress, go, topicAddress } from '../shared/api.js';
 import { choicesOf, keyTypeSelect } from './columns.js';
+import { resultAge } from '../shared/data-age.js';
 import { fill, h, icon } from '../shared/dom.js';
 import { counted } from '../shared/format.js';
 import { follow } from './live.js';
@@ -31,13 +32,17 @@ function controls(topic, asked, summary, isSearch, signal) {
     function onsubmit(event) {
         event.preventDefault();
         const values = Object.fromEntries(new FormData(form));
-        const range = { from: sentPosition(values.from), until: sentPosition(values.until ?? '') };
+        const query = values.query.trim();
+        const range = { from: sentPosition(values.from), until: query && sentPosition(values.until ?? '') };
+        const isLive = !values.from && live;
         go(topicAddress(topic, 'records',
-            { ...values, ...range, query: values.query.trim(), live: !values.from && live, columns, keyType }));
+            { ...values, ...range, query, live: isLive, oldest: Boolean(query) && isOldest, columns, keyType }));
     }
     const mode = (text, parameters, isCurrent) =>
         [text, topicAddress(topic, 'records', { partition, ...parameters, columns, keyType }), isCurrent];
     const filter = { query: asked.query, case: asked.case };
+    const ranged = isSearch ? { ...filter, from, until: asked.until } : {};
+    const isOldest = isSearch ? Boolean(asked.oldest) : from === 'start';
     const form = h('form.finder', { role: 'search', onsubmit },
         h('div.toolbar',
             searchBox('Search keys, values and headers', {
@@ -49,7 +54,8 @@ function controls(topic, asked, summary, isSearch, signal) {
             h('button.primary', live ? 'Filter' : 'Search')),
         h('div.toolbar',
             links('segments', 'Order', [
-                mode('Newest', filter, !from && !live), mode('Oldest', { from: 'start' }, !isSearch && from === 'start'),
+                mode('Newest', ranged, !live && (isSearch ? !isOldest : !from)),
+                mode('Oldest', isSearch ? { ...ranged, oldest: true } : { from: 'start' }, isOldest),
                 mode('Live', { ...filter, live: true }, live),
             ]),
             partitions,
@@ -61,7 +67,7 @@ function controls(topic, asked, summary, isSearch, signal) {
             ],
             h('a.button', {
                 href: callAddress('export', { ...asked, topic }), download: true,
-                title: isSearch ? 'All matches, as JSON lines' : 'All records from here to the end, as JSON lines',
+                title: isSearch ? 'All matches, as JSON lines' : `All records${from ? ' from here to the end' : ''}, as JSON lines`,
             }, icon('download'), 'Export')));
     onZoneChange(signal, () => {
         for (const field of form.querySelectorAll('.from')) {
@@ -102,13 +108,20 @@ function browse({ topic, asked, signal }) {
         }
     }
     load();
-    return [notes, status, list.element, foot];
+    return [notes, resultAge(signal), status, list.element, foot];
 }
 
-export function recordsView({ topic, query, signal, summary, describe }) {
-    const asked = Object.fromEntries(
-        [...query, ...Object.entries(choicesOf(topic))].filter(([name, value]) => value && name !== 'open'));
+/** The parameters of the address that have a control in this mode. A hidden one must not narrow a list or an export. */
+function shownParameters(topic, query) {
+    const hidden = ['open'];
+    if (!query.get('query')) hidden.push('until', 'case', 'oldest');
+    if (query.get('live')) hidden.push('until', 'oldest');
+    return Object.fromEntries([...query, ...Object.entries(choicesOf(topic))].filter(([name, value]) => value && !hidden.includes(name)));
+}
+
+export function recordsView({ topic, query, signal, summary }) {
+    const asked = shownParameters(topic, query);
     const isSearch = Boolean(asked.query);
     const results = asked.live ? follow : isSearch ? search : browse;
-    return [controls(topic, asked, summary, isSearch, signal), h('div.stack.results', results({ topic, asked, signal, describe }))];
+    return [controls(topic, asked, summary, isSearch, signal), h('div.stack.results', results({ topic, asked, signal }))];
 }

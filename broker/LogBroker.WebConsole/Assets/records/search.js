@@ -1,5 +1,6 @@
 // A search by the brokers: its progress, its matches, and the way to the next ones.
 import { stream } from '../shared/api.js';
+import { resultAge } from '../shared/data-age.js';
 import { fill, h, update } from '../shared/dom.js';
 import { count, counted, size } from '../shared/format.js';
 import { matchCounts } from './match-counts.js';
@@ -11,8 +12,9 @@ export function search({ topic, asked, signal }) {
     const [counts, times] = [matchCounts(topic, asked, signal), []];
     const [status, notes, foot] = [h('p.status'), h('div'), h('div.foot')];
 
-    // A partition's matches come newest first, so a search can continue before the last one of each.
+    // A partition's matches come in order, so a search can continue from the last one of each.
     const cursor = {};
+    const resumeOf = row => ({ [row.partition]: asked.oldest ? row.offset + 1 : row.offset });
     const matches = () => h('strong', counted(list.length, 'match', 'matches'));
     const again = text => h('button', { onclick: run }, text);
     list.element.hidden = true;
@@ -25,7 +27,7 @@ export function search({ topic, asked, signal }) {
             notes.append(notice('warn', `${text} decoded; for example ${progress.decodingProblem}`));
         }
         if (progress.isLimitReached) {
-            fill(status, matches(), 'so far, newest first.');
+            fill(status, matches(), asked.oldest ? 'so far, oldest first in each partition.' : 'so far, newest first.');
             return fill(foot, again('Find more'));
         }
         const searched = `Searched ${counted(progress.recordsSearched, 'record')} (${size(progress.bytesSearched)}) in ${took}.`;
@@ -52,7 +54,7 @@ export function search({ topic, asked, signal }) {
             const options = { body: { cursor }, signal: AbortSignal.any([signal, cancel.signal]) };
             for await (const lines of stream('POST search', { ...asked, topic }, options)) {
                 const rows = lines.map(line => line.row).filter(Boolean);
-                for (const { row, resume } of lines) Object.assign(cursor, row ? { [row.partition]: row.offset } : resume);
+                for (const { row, resume } of lines) Object.assign(cursor, row ? resumeOf(row) : resume);
                 times.push(...rows.map(row => row.time));
                 for (const { offline, layout } of lines.filter(line => line.offline)) {
                     fill(notes, offlineNotice(offline));
@@ -76,5 +78,5 @@ export function search({ topic, asked, signal }) {
         }
     }
     run();
-    return [notes, counts.element, status, list.element, foot];
+    return [notes, counts.element, resultAge(signal), status, list.element, foot];
 }

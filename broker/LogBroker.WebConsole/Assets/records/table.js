@@ -1,6 +1,7 @@
 // A compacted topic, read by key.
 import { ask, go, topicAddress } from '../shared/api.js';
 import { choicesOf, keyTypeSelect } from './columns.js';
+import { resultAge } from '../shared/data-age.js';
 import { fill, h } from '../shared/dom.js';
 import { counted } from '../shared/format.js';
 import { recordList } from './record-list.js';
@@ -34,6 +35,7 @@ export function tableView({ topic, query, signal }) {
             h('button.primary', 'Look up'),
             keyTypeSelect(topic),
             check('Whole key', { name: 'exact', checked: exact })),
+        resultAge(signal),
         result,
     ];
 }

@@ -5,7 +5,9 @@ import { count, counted, duration, unknown } from '../shared/format.js';
 import { badge } from '../shared/widgets.js';
 import { perSecond } from './units.js';
 
-/** @typedef {'unknown' | 'caughtUp' | 'keepingUp' | 'heldBack' | 'shrinking' | 'steady' | 'stalled' | 'growing'} Trend */
+/**
+ * @typedef {'unknown' | 'caughtUp' | 'keepingUp' | 'heldBack' | 'shrinking' | 'steady' | 'stalled' | 'growing' | 'failing'} Trend
+ */
 
 /**
  * @typedef {object} Lag
@@ -14,6 +16,7 @@ import { perSecond } from './units.js';
  * @property {number | null} seconds The age of the next record.
  * @property {number | null} slope The change per second.
  * @property {number | null} rate The records that are committed or finished per second.
+ * @property {number} deadRate The part of a queue's rate that is dead records.
  * @property {number | null} goneIn In seconds.
  * @property {boolean} isEmpty True for a group without members.
  * @property {Trend} trend
@@ -22,7 +25,7 @@ import { perSecond } from './units.js';
 /** @typedef {{ name: string, topic: string, lag: Lag }} TopicLag */
 
 /** @type {Trend[]} From the best to the worst. */
-const trends = ['caughtUp', 'keepingUp', 'heldBack', 'shrinking', 'steady', 'stalled', 'growing'];
+const trends = ['caughtUp', 'keepingUp', 'heldBack', 'shrinking', 'steady', 'stalled', 'growing', 'failing'];
 
 /** @param {Lag | null} lag */
 export const trendRank = lag => (lag && lag.trend !== 'unknown' ? trends.indexOf(lag.trend) : null);
@@ -31,11 +34,19 @@ export const trendRank = lag => (lag && lag.trend !== 'unknown' ? trends.indexOf
 export const isBehind = lag => trends.indexOf(lag.trend) >= trends.indexOf('shrinking');
 
 /**
- * A lag is bad while it grows.
+ * True if nothing is late, but nothing is finished either. The jobs of a queue may all be waiting for their next attempt.
+ * @param {Lag} lag
+ */
+const isIdle = lag => lag.trend === 'keepingUp' && lag.rate === 0;
+
+/**
+ * A lag is bad while it grows, and so is a queue whose jobs fail.
  * @param {Lag} lag
  */
 export function lagKind(lag) {
+    if (isIdle(lag)) return 'note';
     if (!isBehind(lag)) return lag.trend === 'heldBack' ? 'warn' : 'good';
+    if (lag.trend === 'failing') return 'bad';
     return lag.trend !== 'steady' && (lag.slope || 0) > 0 ? 'bad' : 'warn';
 }
 
@@ -61,12 +72,13 @@ export function trendText(lag) {
     return {
         unknown,
         caughtUp: 'Caught up',
-        keepingUp: 'Keeps up',
+        keepingUp: isIdle(lag) ? 'Nothing overdue' : 'Keeps up',
         heldBack: 'Held back',
         shrinking: `Gone in ${roughly(lag.goneIn || 0)}`,
         steady: 'Stays behind',
         stalled: (lag.slope || 0) > 0 ? `Stalled, ${grows.toLowerCase()}` : 'Stalled',
         growing: grows,
+        failing: 'Jobs fail',
     }[lag.trend];
 }
 
@@ -79,6 +91,10 @@ export const trendBadge = lag => (!lag || lag.trend === 'unknown' ? unknown : ba
  */
 export function lagPredicate(lag) {
     const amount = counted(lag.records, 'record') + (lag.seconds ? ` (${roughly(lag.seconds)})` : '');
+    if (lag.trend === 'failing') {
+        const percent = Math.round((100 * lag.deadRate) / (lag.rate || lag.deadRate));
+        return `is failing: ${percent} % of the jobs that it finished lately are dead.`;
+    }
     if (lag.trend === 'growing') return `is falling behind: its lag of ${amount} grows by ${perSecond(lag.slope)}.`;
     if (lag.trend === 'shrinking') return `is catching up: its lag of ${amount} will be gone in about ${roughly(lag.goneIn || 0)}.`;
     if (lag.trend === 'steady') return `stays behind: its lag of ${amount} is not shrinking.`;

@@ -46,6 +46,14 @@ export function hexDump(bytes) {
     return lines.join('\n');
 }
 
+/** Replaces escapes of visible characters in JSON, or in its beginning. Many serializers escape all that is not ASCII. */
+export function unescaped(json) {
+    return json.replace(/\\u[dD][89abAB][\da-fA-F]{2}\\u[\da-fA-F]{4}|\\u[\da-fA-F]{4}|\\./g, escape => {
+        const character = escape.length > 2 && JSON.parse(`"${escape}"`);
+        return character && /^(?!["\\])[\p{L}\p{M}\p{N}\p{P}\p{S}]$/u.test(character) ? character : escape;
+    });
+}
+
 const token = /("[^"\\]*(?:\\.[^"\\]*)*"?)(\s*:)?|\{\s*\}|\[\s*\]|[{}[\],]|[^\s{}[\],"]+/g;
 const depthMax = 40;
 const colouredMax = 20000;
@@ -60,7 +68,7 @@ export function prettyJson(text, onField) {
     const [parts, path] = [[], []];
     let [plain, depth] = ['', 0];
     const newLine = () => '\n' + '  '.repeat(Math.min(depth, depthMax));
-    for (const [whole, string, colon] of text.replace(/^\ufeff/, '').matchAll(token)) {
+    for (const [whole, string, colon] of unescaped(text).replace(/^\ufeff/, '').matchAll(token)) {
         if (whole === '{' || whole === '[') {
             depth++;
             if (depth >= 0) path[depth] = '';

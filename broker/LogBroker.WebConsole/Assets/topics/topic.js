@@ -1,7 +1,8 @@
 // One topic: its heading and tabs, its partitions and its settings.
-import { ask, topicAddress } from '../shared/api.js';
+import { ask, pause, topicAddress } from '../shared/api.js';
+import { dataAge } from '../shared/data-age.js';
 import { h, update } from '../shared/dom.js';
-import { count, counted, size } from '../shared/format.js';
+import { count, counted, size, unknown } from '../shared/format.js';
 import { list } from '../shared/list.js';
 import { overviewView } from './overview.js';
 import { partitionActions } from './partition-dialogs.js';
@@ -11,22 +12,28 @@ import { recordsView } from '../records/records.js';
 import { settingColumns, settingText } from '../settings/settings.js';
 import { tableView } from '../records/table.js';
 import { changeSetting, deleteTopic } from './topic-dialogs.js';
+import { partialSum, recordCount } from './topic-figures.js';
 import { heading, links, notice, refreshed, replicas, section, stateBadge } from '../shared/widgets.js';
 
 const localAndArchived = (local, archived) => (archived ? `${size(local)} local · ${size(archived)} archived` : size(local));
+
+function partitionState({ state, progress, figures }) {
+    if (state === 'online' && !figures) return 'unknown';
+    return progress.some(replica => !replica.isInSync) ? 'under-replicated' : state;
+}
 
 function partitionsView({ topic, signal }) {
     const columns = [
         ['Partition', one => h('a', { href: topicAddress(topic, 'records', { partition: one.partition }) }, `Partition ${one.partition}`),
             'nowrap', one => one.partition],
-        ['State', one => [stateBadge(one.progress.some(replica => !replica.isInSync) ? 'under-replicated' : one.state),
-            one.detail && h('small', one.detail)], '', one => `${one.state} ${one.progress.every(replica => replica.isInSync)}`],
+        ['State', one => [stateBadge(partitionState(one)), one.detail && h('small', one.detail)], '', partitionState],
         ['Leader', one => (one.leaderNodeId ? `Node ${one.leaderNodeId}` : 'none'), 'nowrap', one => one.leaderNodeId],
         ['Replicas', replicas, 'wide'],
         ['Epoch', one => count(one.leaderEpoch), 'number.roomy', one => one.leaderEpoch],
-        ['Log start', one => count(one.logStartOffset), 'number.wide', one => one.logStartOffset],
-        ['End', one => count(one.highWatermark), 'number', one => one.highWatermark],
-        ['Size', one => localAndArchived(one.sizeBytes, one.archivedBytes), 'number.wide', one => one.sizeBytes],
+        ['Log start', ({ figures }) => count(figures?.logStartOffset), 'number.wide', ({ figures }) => figures?.logStartOffset],
+        ['End', ({ figures }) => count(figures?.highWatermark), 'number', ({ figures }) => figures?.highWatermark],
+        ['Size', ({ figures }) => localAndArchived(figures?.sizeBytes, figures?.archivedBytes), 'number.wide',
+            ({ figures }) => figures?.sizeBytes],
     ];
     const text = one => `partition ${one.partition} ${one.state} node ${one.leaderNodeId} ${one.detail}`;
     const partitions = list({ noun: 'partition', id: 'partitions', sort: 'partition', columns, text, tools: partitionActions(topic) });
@@ -56,7 +63,7 @@ const tabs = {
     settings: ['Settings', topicSettingsView],
 };
 
-function mirrorNotice({ summary: { mirror } }) {
+function mirrorNotice({ mirror }) {
     return mirror && notice(mirror.isStale || mirror.problem ? 'warn' : 'note',
         h('p', `A mirror of ${mirror.source}. It refuses producers until it is promoted.`),
         h('p', `Lag: ${mirror.lag}.`),
@@ -72,26 +79,49 @@ function enforcementFact({ keyIds, valueIds, content }) {
     return checks.length ? `enforces its schema (${checks.join(', ')})` : '';
 }
 
+function factsOf(summary) {
+    const records = recordCount(summary, counted(summary.records, 'record'), 'at most');
+    const bytes = partialSum(summary, localAndArchived(summary.bytes, summary.archivedBytes));
+    return [
+        records === unknown ? 'number of records unknown' : records,
+        bytes !== unknown && bytes,
+        counted(summary.partitions, 'partition') + (summary.uncounted ? `, ${count(summary.uncounted)} not reporting` : ''),
+        counted(summary.replicas, 'replica'),
+        enforcementFact(summary.enforcement),
+    ].filter(Boolean).join(' · ');
+}
+
 export function topicView(context) {
     const { topic, tab, signal } = context;
     const view = tab === 'record' ? recordView : Object.hasOwn(tabs, tab) && tabs[tab][1];
     if (!view) return null;
-    const facts = h('p.facts', '\u00a0');
+    const [facts, mirror] = [h('p.facts', '\u00a0'), h('div')];
+    const age = dataAge(signal);
+    let isDenied = false;
 
     // When this fails, the tab fails too, and says why.
-    const describe = () => ask('GET topic', { topic }, { signal }).then(({ summary }) => {
-        update(facts, [
-            ((summary.isTable || summary.mirror) && summary.records ? 'at most ' : '') + counted(summary.records, 'record'),
-            localAndArchived(summary.bytes, summary.archivedBytes),
-            counted(summary.partitions, 'partition'), counted(summary.replicas, 'replica'), enforcementFact(summary.enforcement),
-        ].filter(Boolean).join(' · '));
-        return summary;
-    }, () => null);
-    const head = heading(topic, { above: ['Topics', '/console/topics'], below: facts });
+    async function describe() {
+        try {
+            const { summary } = await ask('GET topic', { topic }, { signal });
+            age.loaded();
+            update(facts, factsOf(summary));
+            update(mirror, mirrorNotice(summary));
+            return summary;
+        } catch (error) {
+            isDenied = error.code === 'NOT_AUTHORIZED';
+            if (error.isUnanswered) age.unanswered(error);
+            return null;
+        }
+    }
+
+    async function keepDescribing() {
+        for (await pause(3000); !signal.aborted && !isDenied; await pause(3000)) await describe();
+    }
     const described = describe();
-    described.then(known => known?.mirror && head.after(refreshed(signal, () => ask('GET topic', { topic }, { signal }), mirrorNotice)));
+    described.then(keepDescribing);
     return [
-        head,
+        heading(topic, { above: ['Topics', '/console/topics'], below: facts }),
+        mirror,
         links('tabs', 'Topic', Object.entries(tabs).map(([name, [title]]) =>
             [title, topicAddress(topic, name), name === (tab === 'record' ? 'records' : tab)])),
         view({ ...context, summary: described, describe }),

@@ -6,20 +6,27 @@ import { h, icon } from '../shared/dom.js';
 import { count, size } from '../shared/format.js';
 import { keepInAddress, list } from '../shared/list.js';
 import { newTopic } from './new-topic.js';
+import { partialSum, recordCount } from './topic-figures.js';
 import { badge, check, empty, heading, refreshed, stateBadge } from '../shared/widgets.js';
 
 const tagsOf = topic => [topic.isInternal ? 'internal' : topic.isTable && 'table', topic.mirror && 'mirror'].filter(Boolean);
 
+function stateOf({ offline, uncounted }) {
+    if (offline) return badge('bad', `${count(offline)} offline`);
+    return uncounted ? badge('warn', `${count(uncounted)} unknown`) : stateBadge('online');
+}
+
+const sizeOf = topic => [partialSum(topic, size(topic.bytes)),
+    topic.archivedBytes > 0 && h('small', `${partialSum(topic, size(topic.archivedBytes))} archived`)];
+
 const columnsWith = rates => [
     ['Topic', topic => [h('a', { href: topicAddress(topic.name) }, topic.name), tagsOf(topic).map(tag => h('span.tag', tag))], 'name',
         topic => topic.name],
-    ['State', topic => (topic.offline ? badge('bad', `${topic.offline} offline`) : stateBadge('online')), '', topic => -topic.offline],
+    ['State', stateOf, '', topic => -topic.uncounted],
     ['Partitions', topic => count(topic.partitions), 'number.wide', topic => topic.partitions],
     ['Replicas', topic => count(topic.replicas), 'number.roomy', topic => topic.replicas],
-    ['Records', topic => ((topic.isTable || topic.mirror) && topic.records ? '≤ ' : '') + count(topic.records), 'number',
-        topic => topic.records],
-    ['Size', topic => [size(topic.bytes), topic.archivedBytes > 0 && h('small', `${size(topic.archivedBytes)} archived`)], 'number.wide',
-        topic => topic.bytes],
+    ['Records', topic => recordCount(topic, count(topic.records), '≤'), 'number', topic => topic.records],
+    ['Size', sizeOf, 'number.wide', topic => topic.bytes],
     ['Writes', topic => rates.cell(topic.name, perSecond(topic.rates?.in)), 'number.wide', topic => topic.rates?.in],
     ['Reads', topic => perSecond(topic.rates?.out), 'number.roomy', topic => topic.rates?.out],
 ];

@@ -64,6 +64,11 @@ internal sealed class DeadLetterReplay
         }
     }
 
+    /// <summary>True if a replay would handle this record of the dead-letter topic now.</summary>
+    public async Task<bool> IsPendingAsync(ConsumedRecord record, CancellationToken cancellation) =>
+        await FindRangeAsync(cancellation).ConfigureAwait(false) is { } range && !range.EndsBefore(record)
+        && range.DeadLetterIn(record) is not null;
+
     /// <exception cref="RecordsDeletedException">Dead letters were deleted unread. All others are replayed.</exception>
     public async Task<ReplayResult> RunAsync(IHandlerCall call, CancellationToken cancellation)
     {
