@@ -1,5 +1,4 @@
 using LogBroker.Client;
-using LogBroker.Protocol;
 
 namespace LogBroker.WebConsole;
 
