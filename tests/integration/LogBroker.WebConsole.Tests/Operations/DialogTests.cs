@@ -1,6 +1,7 @@
 using LogBroker.Client;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
+using Position = LogBroker.Client.Position;
 
 namespace LogBroker.WebConsole.Tests;
 

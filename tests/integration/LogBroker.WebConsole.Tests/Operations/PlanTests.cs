@@ -41,7 +41,9 @@ public sealed class PlanTests(Chromium browser, SecuredCluster cluster, Shop sho
             await Expect(tab.TableRow("films/0").GetByText("Waiting").First).ToBeVisibleAsync();
             await tab.CheckLayoutAsync("waiting-move");
         });
-        await Wait.UntilAsync(async () => (await cluster.Admin.Cluster.ListMovesAsync()).IsAtRest);
+
+        // Its finished move would stay in the list that other tests read.
+        await cluster.Admin.Topics.DeleteAsync("films", cancellationToken: Cancellation);
     }
 
     [HeavyFact]
