@@ -229,18 +229,22 @@ export function confirm(first) {
 
     function formOf(step, previous) {
         const problem = h('div');
-        const onsubmit = submitting(problem, async values => {
-            fill(problem, h('p.faint', { role: 'status' }, step.plan ? 'Planning…' : step.busy ?? 'Running. This cannot be cancelled.'));
-            if (step.plan) await showPlan(() => step.plan(values));
-            else await change(step, values, previous);
-            fill(problem);
-        });
+        const showStatus = text => fill(problem, h('p.faint', { role: 'status' }, text));
+        function run(confirmed, values) {
+            showStatus(confirmed.busy ?? 'Running. This cannot be cancelled.');
+            return change(confirmed, values, previous);
+        }
         async function showPlan(plan) {
+            showStatus('Planning…');
             const next = { planAgain: plan, ...await plan() };
             if (!dialog.open || !form.isConnected) return;
-            if (next.isHarmless) await change(next, {}, form);
+            if (next.isHarmless) await run(next, {});
             else show(formOf(next, form));
         }
+        const onsubmit = submitting(problem, async values => {
+            await (step.plan ? showPlan(() => step.plan(values)) : run(step, values));
+            fill(problem);
+        });
         const leave = (selector, text, act) => h(selector, { type: 'button', onclick: event => event.detail > 1 || act() }, text);
         const verb = step.verb ?? (step.plan && 'Show the plan');
         const form = h('form.stack', { onsubmit }, h('h2', step.title), step.content, problem,
