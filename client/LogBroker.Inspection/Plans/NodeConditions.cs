@@ -52,7 +52,7 @@ internal sealed record NodeConditions(int[] Down, int[] Drained, string[] Unknow
 
     public IEnumerable<string> OfDrained<T>(IReadOnlyList<T> partitions, Func<T, IEnumerable<int>> nodesOf) =>
         Sentences(Drained, partitions, nodesOf, (node, some) =>
-            $"node {node} is drained, so it leaves the leadership of {some} to other replicas until it is undrained");
+            $"node {node} is drained, and has replicas of {some}; until it is undrained, it leads only where no other replica can");
 
     /// <summary>Returns a sentence for each of the nodes that some partition has. The sentence gets the node, and "2 partitions".</summary>
     public static IEnumerable<string> Sentences<T>(

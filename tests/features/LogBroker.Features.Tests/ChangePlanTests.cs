@@ -13,7 +13,7 @@ public sealed class ChangePlanTests
     [InlineData("cluster config set retention.ms=1M --yes")]
     [InlineData("topic trim t --before @-1M --yes")]
     [InlineData("consume t --from @-1M:end")]
-    [InlineData("group reset g --topic t --to @-1M --yes")]
+    [InlineData("group reset g t --to @-1M --apply")]
     [InlineData("queue alter q --ttl 1M --yes")]
     [InlineData("queue alter q --set queue.ttl.ms=1M --yes")]
     [InlineData("produce t --delay 1M")]
@@ -87,7 +87,7 @@ public sealed class ChangePlanTests
         (string Line, string Plan)[] cases =
         [
             ("cluster reassign -t wide --to 1,2", "node 3 is down, so its copies of 2 partitions are deleted only when it is back"),
-            ("cluster reassign -t wide --to 1,2", "node 2 is drained, so it leaves the leadership of 2 partitions to other replicas"),
+            ("cluster reassign -t wide --to 1,2", "node 2 is drained, and has replicas of 2 partitions"),
             ("cluster reassign -t wide --to 1,3", "moving 2 partitions waits until a majority of the old replicas is up, and a majority"),
             ("cluster reassign -t alone --to 1", "moving 1 partition waits"),
             ("topic alter wide -c min.insync.replicas=3 --dry-run", "node 3 is down, so writes with acks=all to 2 partitions"),

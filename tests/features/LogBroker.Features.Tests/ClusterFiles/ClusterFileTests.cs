@@ -313,7 +313,7 @@ public sealed class ClusterFileTests : IDisposable
         {
             var problems = new Cli.FileProblems("the file");
             await using var survey = new Inspection.TopicSurvey(Client, server.CreateClient());
-            var planner = new Cli.ClusterPlanner(Client, survey, Cli.PruneScope.Parse(["*"]), problems, TimeProvider.System);
+            var planner = new Cli.ClusterPlanner(Client, survey, Cli.PruneScope.Parse(["*"]), problems);
             Cli.ClusterPlan plan = await planner.PlanAsync(new Cli.ClusterFileReader(problems).Read(file), validates: true, default);
             Assert.Equal(0, problems.Count);
             return plan;

@@ -47,6 +47,15 @@ public sealed class DialogTests(Chromium browser, Shop shop)
         await tab.SeesAsync("Changed retention.ms to forever");
         Assert.Equal("-1", await SettingAsync("units", "retention.ms"));
 
+        // The form changes no other setting, and shows the topic's own value.
+        await tab.Button("Change segment.ms").ClickAsync();
+        await tab.EnterAsync("New value", "36h");
+        await tab.SeesAsync("Changed segment.ms to 1 day 12 hours");
+        Assert.Equal("-1", await SettingAsync("units", "retention.ms"));
+        await tab.Button("Change segment.ms").ClickAsync();
+        await Expect(tab.Field("New value")).ToHaveValueAsync("36h");
+        await tab.Page.Keyboard.PressAsync("Escape");
+
         // The largest value of a setting is more than a JavaScript number holds.
         await tab.Button("Change max.compaction.lag.ms").ClickAsync();
         await Expect(tab.Field("New value")).ToHaveValueAsync($"{long.MaxValue}ms");
