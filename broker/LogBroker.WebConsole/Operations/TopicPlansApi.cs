@@ -61,15 +61,14 @@ internal static class TopicPlansApi
     {
         int total = (int)(call.Number("total", int.MaxValue) ?? throw new ArgumentException("the parameter total is missing"));
         TopicDescription before = await call.Client.Topics.GetAsync(call.Topic, call.Cancellation);
-        TopicDescription after = await call.Client.Topics.AddPartitionsAsync(call.Topic, total, validateOnly, call.Cancellation);
+        await call.Client.Topics.AddPartitionsAsync(call.Topic, total, validateOnly, call.Cancellation);
 
         // Until its cache expires, the client would refuse to read the new partitions.
         await call.Client.Metadata.RefreshAsync(call.Topic, call.Cancellation);
         return new
         {
             Before = before.Partitions.Count,
-            Added = after.Partitions.Skip(before.Partitions.Count).Select(p => new { p.Partition, p.ReplicaNodeIds }),
-            Warnings = validateOnly ? await NewPartitionsPlan.WarningsAsync(call.Client, before, after, call.Cancellation) : [],
+            Warnings = validateOnly ? await NewPartitionsPlan.WarningsAsync(call.Client, call.Topic, call.Cancellation) : [],
         };
     }
 

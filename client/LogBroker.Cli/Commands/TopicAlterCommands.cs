@@ -106,7 +106,7 @@ internal static class TopicAlterCommands
                 TopicDescription planned = await client.Topics.AddPartitionsAsync(topic, partitions, validateOnly: true, ct);
                 ChangeConfirmation.DiffLine(context, '-', $"partitions={before.Partitions.Count}");
                 ChangeConfirmation.DiffLine(context, '+', $"partitions={partitions}");
-                ChangeConfirmation.Warn(context, await NewPartitionsPlan.WarningsAsync(client, before, planned, ct));
+                ChangeConfirmation.Warn(context, await NewPartitionsPlan.WarningsAsync(client, topic, ct));
                 if (context.Arguments.GetValue(change.DryRun))
                 {
                     context.ReportResult(TopicRecords.Details(planned), "nothing was changed (dry run)");

@@ -23,7 +23,8 @@ internal static class MoveWarnings
                 $"node {node} is down, and stays a replica of {some}"),
             .. NodeConditions.Sentences(nodes.Down, moves, move => move.FromNodeIds.Except(move.ToNodeIds), (node, some) =>
                 $"node {node} is down, so its copies of {some} are deleted only when it is back"),
-            .. nodes.OfDrained(moves, move => move.ToNodeIds),
+            .. NodeConditions.Sentences(nodes.Drained, moves, move => move.ToNodeIds, (node, some) =>
+                $"node {node} is drained, and has replicas of {some}; until it is undrained, it leads only where no other replica can"),
         ];
         int waiting = moves.Count(move => !nodes.HasMajority(move.FromNodeIds) || !nodes.HasMajority(move.ToNodeIds));
         if (waiting > 0)
@@ -43,6 +44,7 @@ internal static class MoveWarnings
             2 => "a partition is then offline while either of its nodes is down",
             _ => $"a partition then stays available with at most {HumanSize.Counted((to - 1) / 2, "node")} down",
         };
-        return $"this cuts {HumanSize.Counted(partitions, "partition")} from {from} replicas to {to}, and deletes the other copies; {effect}";
+        string some = HumanSize.Counted(partitions, "partition");
+        return $"this cuts {some} from {from} replicas to {to}, and deletes the other copies; {effect}";
     }
 }

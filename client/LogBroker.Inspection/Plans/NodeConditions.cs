@@ -31,28 +31,13 @@ internal sealed record NodeConditions(int[] Down, int[] Drained, string[] Unknow
             $"node {node} is down, so the deletion in its replicas of {some} waits until it is back"),
     ];
 
-    /// <summary>Says what waits when these partitions are created.</summary>
-    public List<string> OfNewPartitions(IReadOnlyList<PartitionDescription> partitions)
-    {
-        List<string> sentences =
-        [
-            .. Unknown,
-            .. Sentences(Down, partitions, p => p.ReplicaNodeIds, (node, some) =>
-                $"node {node} is down, so its replicas of {some} are created only when it is back"),
-            .. OfDrained(partitions, p => p.ReplicaNodeIds),
-        ];
-        int waiting = partitions.Count(partition => !HasMajority(partition.ReplicaNodeIds));
-        if (waiting > 0)
-        {
-            sentences.Add($"no majority of the replicas of {HumanSize.Counted(waiting, "partition")} is up, so writes there wait");
-        }
-
-        return sentences;
-    }
-
-    public IEnumerable<string> OfDrained<T>(IReadOnlyList<T> partitions, Func<T, IEnumerable<int>> nodesOf) =>
-        Sentences(Drained, partitions, nodesOf, (node, some) =>
-            $"node {node} is drained, and has replicas of {some}; until it is undrained, it leads only where no other replica can");
+    /// <summary>Says what waits when partitions are created. The controller places them only then, so any node may be involved.</summary>
+    public List<string> OfNewPartitions() =>
+    [
+        .. Unknown,
+        .. Down.Select(node => $"node {node} is down; a new replica on it is created only when it is back"),
+        .. Drained.Select(node => $"node {node} is drained; until it is undrained, it leads only where no other replica can"),
+    ];
 
     /// <summary>Returns a sentence for each of the nodes that some partition has. The sentence gets the node, and "2 partitions".</summary>
     public static IEnumerable<string> Sentences<T>(

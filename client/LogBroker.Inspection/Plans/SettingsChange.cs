@@ -75,7 +75,8 @@ internal sealed record SettingsChange(string Topic, TopicSettings Before, TopicS
 
         if (InSyncReplicasOf(After) < InSyncReplicasOf(Before))
         {
-            yield return $"records may be acknowledged with fewer than {InSyncReplicasOf(Before)} replicas, though never without a majority";
+            yield return $"records may be acknowledged with fewer than {InSyncReplicasOf(Before)} replicas, "
+                + "though never without a majority";
         }
 
         const string CopyDisableKey = "remote.log.copy.disable";
@@ -106,10 +107,9 @@ internal sealed record SettingsChange(string Topic, TopicSettings Before, TopicS
     /// <summary>Names the nodes for which writes wait, because the change requires more replicas than are up.</summary>
     public IEnumerable<string> WarningsOfNodes(IReadOnlyList<PartitionDescription> partitions, NodeConditions nodes)
     {
-        PartitionDescription[] lacking =
-        [
-            .. partitions.Where(p => p.ReplicaNodeIds.Except(nodes.Down).Count() < Math.Min(InSyncReplicasOf(After), p.ReplicaNodeIds.Count)),
-        ];
+        bool LacksReplicas(PartitionDescription partition) =>
+            partition.ReplicaNodeIds.Except(nodes.Down).Count() < Math.Min(InSyncReplicasOf(After), partition.ReplicaNodeIds.Count);
+        PartitionDescription[] lacking = [.. partitions.Where(LacksReplicas)];
         return NodeConditions.Sentences(nodes.Down, lacking, p => p.ReplicaNodeIds, (node, some) =>
             $"node {node} is down, so writes with acks=all to {some} wait until enough replicas are back");
     }
@@ -117,7 +117,8 @@ internal sealed record SettingsChange(string Topic, TopicSettings Before, TopicS
     /// <summary>Spells the unit out, because 1m and 1M are easily mistaken.</summary>
     public static string Duration(long ms)
     {
-        (string Noun, long Ms)[] units = [("day", 86_400_000), ("hour", 3_600_000), ("minute", 60_000), ("second", 1_000), ("millisecond", 1)];
+        (string Noun, long Ms)[] units =
+            [("day", 86_400_000), ("hour", 3_600_000), ("minute", 60_000), ("second", 1_000), ("millisecond", 1)];
         (string noun, long unitMs) = ms == 0 ? units[^1] : units.First(unit => ms % unit.Ms == 0);
         return HumanSize.Counted(ms / unitMs, noun);
     }

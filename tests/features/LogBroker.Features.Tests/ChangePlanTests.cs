@@ -52,7 +52,8 @@ public sealed class ChangePlanTests
         ];
         foreach ((string change, string plan) in cases)
         {
-            Assert.Contains(plan, (await RunAsync(server, $"topic alter {change} --dry-run")).MustSucceed().Error, StringComparison.Ordinal);
+            CliRun run = (await RunAsync(server, $"topic alter {change} --dry-run")).MustSucceed();
+            Assert.Contains(plan, run.Error, StringComparison.Ordinal);
         }
 
         foreach (string harmless in (string[])["jobs -c retention.ms=-1", "jobs -c segment.bytes=1M", "table -c retention.ms=1s"])
@@ -94,7 +95,7 @@ public sealed class ChangePlanTests
             ("topic alter alone -c retention.ms=1h --dry-run", "- deletes alone: an unknown number of records in 1 offline partition"),
             ("topic delete alone --dry-run", "1 partition, offline, with an unknown number of records"),
             ("topic delete wide --dry-run", "node 3 is down, so the deletion in its replicas of 2 partitions waits"),
-            ("topic add-partitions wide 3 --dry-run", "node 3 is down, so its replicas of 1 partition are created only when it is back"),
+            ("topic add-partitions wide 3 --dry-run", "node 3 is down; a new replica on it is created only when it is back"),
         ];
         foreach ((string line, string plan) in cases)
         {

@@ -130,6 +130,7 @@ public sealed class RecordTests(Chromium browser, Shop shop)
             await shop.Client.Access.DeleteQuotaAsync(console, "consumer_byte_rate");
         }
 
+        await Expect(tab.Button("Continue searching")).ToBeFocusedAsync();
         await tab.Button("Continue searching").ClickAsync();
         await Expect(tab.Button("Cancel")).ToHaveCountAsync(0);
         await Expect(tab.Rows).ToHaveCountAsync(1);

@@ -1,6 +1,7 @@
 // How to connect to the cluster, and the first step in an empty one.
 import { ask } from '../shared/api.js';
 import { fill, h, icon } from '../shared/dom.js';
+import { onTopic, permitted } from '../shared/permissions.js';
 import { failure, section } from '../shared/widgets.js';
 import { newTopic } from '../topics/new-topic.js';
 
@@ -58,7 +59,8 @@ export function connecting(user, signal) {
         firstStep: h('div.card.first-step',
             h('h2', 'Start with a topic'),
             h('p', 'Create a topic and write a record to it. This page then shows who writes and reads, how fast, and who falls behind.'),
-            h('div', h('button.primary', { onclick: () => newTopic() }, icon('plus'), 'Create the first topic')),
+            h('div', permitted(h('button.primary', { onclick: () => newTopic() }, icon('plus'), 'Create the first topic'),
+                onTopic('create'))),
             commands),
     };
 }

@@ -4,7 +4,7 @@ import { h, update } from '../shared/dom.js';
 import { count, counted, time, unknown } from '../shared/format.js';
 import { failure, notice, section, table } from '../shared/widgets.js';
 import { addressOf, nameOf } from './letter.js';
-import { replay } from './replay.js';
+import { replay, replaying } from './replay.js';
 
 /**
  * @typedef {object} Letter
@@ -49,7 +49,8 @@ export function groupDeadLetters(group, signal) {
     /** @param {Letters} found */
     function draw(found) {
         const [first] = found.letters;
-        return letterTable(found, h('button', { onclick: () => replay(placeOf(found.topic, first), first.origin, load) }, 'Replay…'));
+        const button = h('button', { onclick: () => replay(placeOf(found.topic, first), first.origin, load) }, 'Replay…');
+        return letterTable(found, replaying(button, found.topic));
     }
 
     /** @type {string[]} A refusal is audited each time, so these topics are tried once. */

@@ -2,9 +2,10 @@
 import { ask, groupAddress, topicAddress, withQuery } from '../shared/api.js';
 import { fill, h } from '../shared/dom.js';
 import { counted } from '../shared/format.js';
+import { onTopic, permitted } from '../shared/permissions.js';
 import { badge, confirm, notice } from '../shared/widgets.js';
-import { redrive } from './redrive.js';
-import { replay } from './replay.js';
+import { redrive, redriving } from './redrive.js';
+import { replay, replaying } from './replay.js';
 
 /** @typedef {{ topic: string, partition: number, offset: number }} Place */
 /**
@@ -48,8 +49,11 @@ export function deadLetterPanel(place, { origin, hasRecord }) {
             h('div', h('p.reason', origin.reason), h('p.faint', owner, ' never got these records, so there is nothing to replay.'))));
     }
     const state = h('p');
-    const retry = queue ? h('button.primary', { onclick: () => redrive(queue, { place, origin }, loadState) }, 'Redrive in its queue…')
-        : h('button.primary', { onclick: () => replay(place, origin, loadState) }, 'Replay for its group…');
+    const retry = queue
+        ? redriving(h('button.primary', { onclick: () => redrive(queue, { place, origin }, loadState) }, 'Redrive in its queue…'),
+            queue, place.topic)
+        : replaying(h('button.primary', { onclick: () => replay(place, origin, loadState) }, 'Replay for its group…'), place.topic);
+    const copyButton = h('button', { onclick: () => copy(place, origin) }, 'Copy to the topic…');
 
     async function loadState() {
         const { isPending, reason } = await ask('GET letter-state', place).catch(error => ({ isPending: null, reason: error.message }));
@@ -65,6 +69,6 @@ export function deadLetterPanel(place, { origin, hasRecord }) {
                     h('a', { href: addressOf(origin) }, `the original, ${nameOf(origin)}`), '. ', h('code', origin.errorType)),
                 state),
             h('div.actions', retry,
-                hasRecord && h('button', { onclick: () => copy(place, origin) }, 'Copy to the topic…'))),
+                hasRecord && permitted(copyButton, onTopic('write', origin.topic)))),
         origin.details && h('div.viewer', h('pre', { tabindex: 0, role: 'group', 'aria-label': 'Stack trace' }, origin.details)));
 }

@@ -2,10 +2,18 @@
 import { ask } from '../shared/api.js';
 import { h } from '../shared/dom.js';
 import { count, counted } from '../shared/format.js';
+import { onGroup, onTopic, permitted } from '../shared/permissions.js';
 import { check, confirm, notice } from '../shared/widgets.js';
 
 /** @typedef {import('./letter.js').Place} Place */
 /** @typedef {import('../shared/widgets.js').Step} Step */
+
+/**
+ * Disables a button without the permissions of a redrive, which stores its progress beside the dead letters.
+ * @type {(button: HTMLElement, queue: string, deadLetterTopic: string) => HTMLElement}
+ */
+export const redriving = (button, queue, deadLetterTopic) =>
+    permitted(button, onGroup('read', queue), onTopic('read', deadLetterTopic), onTopic('write', `${deadLetterTopic}.replays`));
 
 /**
  * @param {string} queue
@@ -21,7 +29,8 @@ function redriveStep(queue, chosen, changed) {
                 { name: 'copy' }),
         ],
         verb: 'Redrive',
-        unknownOutcome: [h('strong', 'Records may have been redriven. '), 'A second redrive continues, and may deliver some of them twice.'],
+        unknownOutcome: [h('strong', 'Records may have been redriven. '),
+            'A second redrive continues, and may deliver some of them twice.'],
         async act(values) {
             const body = { ...chosen, copy: 'copy' in values };
             const { redriven, copied, notFinished, gone, ofEarlierQueues } = await ask('POST redrive', { queue }, { body });

@@ -24,6 +24,13 @@ async function hasStarted(source, first) {
     return false;
 }
 
+/**
+ * Disables a button without the permissions of a request for a replay, which is stored beside the dead letters.
+ * @type {(button: HTMLElement, deadLetterTopic: string) => HTMLElement}
+ */
+export const replaying = (button, deadLetterTopic) =>
+    permitted(button, onTopic('read', deadLetterTopic), onTopic('write', `${deadLetterTopic}.replays`));
+
 /** @param {Source} source */
 function otherClients(source) {
     const { group, topic } = source;
@@ -35,7 +42,8 @@ function otherClients(source) {
     }
     const reset = h('button.plain', { type: 'button', onclick: () => confirm({ title: `Reset ${group}`, load }) },
         'reset it to the original…');
-    return h('p.faint', 'Without such an application, stop the group and ', permitted(reset, onGroup('read', group), onTopic('read', topic)),
+    return h('p.faint', 'Without such an application, stop the group and ',
+        permitted(reset, onGroup('read', group), onTopic('read', topic)),
         ' In each partition, it then reads all records again from the first one that has a pending dead letter.');
 }
 

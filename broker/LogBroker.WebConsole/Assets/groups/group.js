@@ -9,6 +9,7 @@ import { h } from '../shared/dom.js';
 import { count, counted, duration, unknown } from '../shared/format.js';
 import { kept } from '../shared/kept.js';
 import { list } from '../shared/list.js';
+import { onGroup, permitted } from '../shared/permissions.js';
 import { deleteGroup, resetOffsets } from './group-dialogs.js';
 import { deletedNotice, listed, transactionNotices, unknownLagNotice } from './group-notices.js';
 import { heading, meter, notice, refreshed, section, stateBadge, stats } from '../shared/widgets.js';
@@ -110,8 +111,8 @@ export function groupView({ query, signal }) {
         ];
     });
     const actions = [
-        h('button', { onclick: () => resetOffsets(known, view.reload) }, 'Reset offsets…'),
-        h('button.caution', { onclick: () => deleteGroup(id) }, 'Delete…'),
+        permitted(h('button', { onclick: () => resetOffsets(known, view.reload) }, 'Reset offsets…'), onGroup('read', id)),
+        permitted(h('button.caution', { onclick: () => deleteGroup(id) }, 'Delete…'), onGroup('delete', id)),
     ];
     return [heading(visible(id), { above: ['Groups', '/console/groups'], actions }), view];
 }

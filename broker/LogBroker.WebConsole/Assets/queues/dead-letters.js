@@ -1,7 +1,7 @@
 // The dead letters of a queue.
 import { nameOf } from '../dead-letters/letter.js';
 import { letterTable, placeOf } from '../dead-letters/letter-table.js';
-import { redrive } from '../dead-letters/redrive.js';
+import { redrive, redriving } from '../dead-letters/redrive.js';
 import { ask, topicAddress } from '../shared/api.js';
 import { h } from '../shared/dom.js';
 import { count, counted, unknown } from '../shared/format.js';
@@ -22,10 +22,11 @@ export function deadLetters(queue, signal, changed, onCounted) {
         const { topic, letters } = found;
         if (!topic) return h('p', 'The queue has no dead-letter topic, so it drops dead records.');
         if (!letters.length) return h('p', 'None to redrive in ', h('a', { href: topicAddress(topic) }, topic), '.');
-        return letterTable(found, h('button', { onclick: () => redrive(queue, null, reload) }, 'Redrive all…'), one => h('button.small', {
+        const all = h('button', { onclick: () => redrive(queue, null, reload) }, 'Redrive all…');
+        return letterTable(found, redriving(all, queue, topic), one => redriving(h('button.small', {
             'aria-label': `Redrive ${nameOf(one.origin)}`,
             onclick: () => redrive(queue, { place: placeOf(topic, one), origin: one.origin }, reload),
-        }, 'Redrive…'));
+        }, 'Redrive…'), queue, topic));
     }
 
     /** @param {import('../dead-letters/letter-table.js').Letters & { ofEarlierQueues: number }} found */

@@ -53,7 +53,8 @@ function planStep(planned, whyNothing) {
         content: [
             warnings(planned.warnings.map(capital), removesReplicas ? 'bad' : 'warn'),
             table('The plan', moveColumns, moves), table('The nodes before and after', nodeColumns, planned.nodes),
-            h('p', !planned.warnings.length && 'The partitions stay available while they move. ', 'A move can be cancelled until it is done.'),
+            h('p', !planned.warnings.length && 'The partitions stay available while they move. ',
+                'A move can be cancelled until it is done.'),
         ],
         verb: removesReplicas ? 'Move and remove replicas' : 'Start moving',
         isDangerous: removesReplicas,
@@ -75,7 +76,8 @@ async function plan(values) {
         topic: values.topic.trim() || null, partition: values.partition ? Number(values.partition) : null,
         nodes: nodeIdsOf(values.nodes), replicas: Number(values.replicas),
     };
-    return planStep(await ask('POST reassignment-plan', {}, { body }), body.nodes.length ? alreadyThere : 'The nodes are balanced already.');
+    const whyNothing = body.nodes.length ? alreadyThere : 'The nodes are balanced already.';
+    return planStep(await ask('POST reassignment-plan', {}, { body }), whyNothing);
 }
 
 /** @param {string} topic Empty for all. */

@@ -110,9 +110,9 @@ export function reassignmentsView({ signal }) {
             moves.of(all),
         ];
     });
+    const throttle = () => confirm({ title: 'Throttle reassignments', load: () => throttleForm(reload) });
     const actions = [
-        permitted(h('button', { onclick: () => confirm({ title: 'Throttle reassignments', load: () => throttleForm(reload) }) }, 'Throttle…'),
-            onCluster('alterConfigs')),
+        permitted(h('button', { onclick: throttle }, 'Throttle…'), onCluster('alterConfigs')),
         altering(h('button.primary', { onclick: () => planReassignment('') }, icon('plus'), 'Plan a reassignment')),
     ];
     return [heading('Reassignments', { actions }), view];

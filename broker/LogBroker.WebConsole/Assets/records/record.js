@@ -52,7 +52,8 @@ function viewer(title, bytes, decoded, fileName, { format, onFormat, onField } =
             h('button.plain', { onclick: () => draw(format, shownBytes * 8) }, 'Show more')));
     }
     draw(format, shownBytes);
-    const copy = () => navigator.clipboard.writeText(typed() ?? (format === 'Hex' ? toHex(bytes) : text)).then(() => toast('Copied'));
+    const copy = () => navigator.clipboard.writeText(typed() ?? (format === 'Hex' ? toHex(bytes) : text))
+        .then(() => toast('Copied'), error => toast(`Not copied: ${error.message}`, 'bad'));
     return h('div.viewer',
         h('div.bar', label,
             h('div.segments', { role: 'group', 'aria-label': `${title} as` }, choices),

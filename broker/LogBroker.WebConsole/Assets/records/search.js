@@ -71,10 +71,12 @@ export function search({ topic, asked, signal }) {
             else list.showLinked();
         } catch (error) {
             status.role = 'status';
+            const hadFocus = status.contains(document.activeElement);
             const how = cancel.signal.aborted ? 'Cancelled' : 'Failed';
             fill(status, matches(), progress.recordsTotal ? `${how} after ${searched()}.` : `${how}.`);
             status.hidden = error.code === 'INVALID_ARGUMENT';
             fill(foot, h('div.stack', !cancel.signal.aborted && failure(error), !status.hidden && h('div', again('Continue searching'))));
+            if (hadFocus) foot.querySelector('button')?.focus({ preventScroll: true });
         }
     }
     run();

@@ -8,7 +8,6 @@ import { positionHint, sentPosition } from '../shared/time-zone.js';
 import { confirm, field, input, notice, select, table, warnings } from '../shared/widgets.js';
 
 /** @typedef {{ partition: number, start: number, before: number, records: number }} Range */
-/** @typedef {{ partition: number, replicaNodeIds: number[] }} Added */
 
 /** @type {import('../shared/list.js').Column<Range>[]} */
 const rangeColumns = [
@@ -16,9 +15,6 @@ const rangeColumns = [
     ['Deleted offsets', one => `${count(one.start)} to ${count(one.before - 1)}`],
     ['Records', one => count(one.records), 'number'],
 ];
-
-/** @type {import('../shared/list.js').Column<Added>[]} */
-const addedColumns = [['New partition', one => `${one.partition}`], ['Nodes', one => one.replicaNodeIds.join(', ')]];
 
 /** The heading's counts change too. */
 const redraw = () => go(location.pathname + location.search);
@@ -69,7 +65,6 @@ const addPartitions = (topic, partitions) => ({
         return {
             title: `Go from ${count(plan.before)} to ${counted(Number(total), 'partition')}?`,
             content: [
-                table('The plan', addedColumns, plan.added),
                 notice('warn', h('strong', 'Keys may map to other partitions from now on. '),
                     'Records stay where they are, so the order of a key holds only among its earlier records, and among its later ones. ',
                     'Partitions cannot be removed.'),
@@ -92,7 +87,8 @@ export function partitionActions(topic) {
     const opening = (title, form) => () =>
         confirm({ title, load: async () => form(topic, (await ask('GET topic', { topic })).summary.partitions) });
     return h('div.toolbar',
-        permitted(h('button', { onclick: opening(`Add partitions to ${topic}`, addPartitions) }, 'Add partitions…'), onTopic('alter', topic)),
+        permitted(h('button', { onclick: opening(`Add partitions to ${topic}`, addPartitions) }, 'Add partitions…'),
+            onTopic('alter', topic)),
         permitted(h('button', { onclick: () => planReassignment(topic) }, 'Reassign…'), onCluster('alter')),
         permitted(h('button.caution', { onclick: opening(`Purge ${topic}`, purge) }, 'Purge…'), onTopic('delete', topic)));
 }

@@ -4,6 +4,7 @@ import { dataAge } from '../shared/data-age.js';
 import { h, update } from '../shared/dom.js';
 import { count, counted, size, unknown } from '../shared/format.js';
 import { list } from '../shared/list.js';
+import { onTopic, permitted } from '../shared/permissions.js';
 import { overviewView } from './overview.js';
 import { partitionActions } from './partition-dialogs.js';
 import { produceView } from '../records/produce.js';
@@ -42,14 +43,15 @@ function partitionsView({ topic, signal }) {
 
 function topicSettingsView({ topic, signal, describe }) {
     const changed = () => Promise.all([view.reload(), describe()]);
-    const change = entry => h('button.small',
-        { 'aria-label': `Change ${entry.key}`, onclick: () => changeSetting(topic, entry, changed) }, 'Change');
+    const change = entry => permitted(h('button.small',
+        { 'aria-label': `Change ${entry.key}`, onclick: () => changeSetting(topic, entry, changed) }, 'Change'),
+    onTopic('alterConfigs', topic));
     const settings = list({ noun: 'setting', columns: [...settingColumns, ['Action', change, 'number']], text: settingText });
     const view = refreshed(signal, () => ask('GET topic', { topic }, { signal }), known => [
         known.config.length ? settings.of(known.config)
             : h('p', 'You have no permission to see the settings of this topic.'),
         !known.summary.isInternal && section('Delete this topic',
-            h('div', h('button.caution', { onclick: () => deleteTopic(known) }, 'Delete topic…'))),
+            h('div', permitted(h('button.caution', { onclick: () => deleteTopic(known) }, 'Delete topic…'), onTopic('delete', topic)))),
     ]);
     return view;
 }

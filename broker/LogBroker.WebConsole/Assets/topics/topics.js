@@ -5,6 +5,7 @@ import { ask, topicAddress } from '../shared/api.js';
 import { h, icon } from '../shared/dom.js';
 import { count, size } from '../shared/format.js';
 import { keepInAddress, list } from '../shared/list.js';
+import { onTopic, permitted } from '../shared/permissions.js';
 import { newTopic } from './new-topic.js';
 import { partialSum, recordCount } from './topic-figures.js';
 import { badge, check, empty, heading, refreshed, stateBadge } from '../shared/widgets.js';
@@ -50,5 +51,6 @@ export function topicsView({ query, signal }) {
     });
     const view = refreshed(signal, () => ask('GET topics', { internal }, { signal }),
         loaded => [gapNotice(loaded.gaps), topics.of(loaded.topics.map(one => ({ ...one.summary, rates: one.rates })))]);
-    return [heading('Topics', { actions: h('button.primary', { onclick: newTopic }, icon('plus'), 'New topic') }), view];
+    const actions = permitted(h('button.primary', { onclick: newTopic }, icon('plus'), 'New topic'), onTopic('create'));
+    return [heading('Topics', { actions }), view];
 }

@@ -99,6 +99,10 @@ public sealed class PlanTests(Chromium browser, SecuredCluster cluster, Shop sho
         await tab.SeesAsync("Created shelves.top");
         Assert.DoesNotContain(cluster.Audited("clerk", "denied"), detail => detail.Contains("Delete", StringComparison.Ordinal));
 
+        await tab.Page.RouteAsync("**/api/session", route => route.AbortAsync(), new() { Times = 1 });
+        await tab.Button("Sign out").ClickAsync();
+        await Expect(tab.Page.Locator(".toasts .bad")).ToContainTextAsync("does not respond");
+
         // The next user of this tab gets buttons of its own.
         await tab.Link("Topics").First.ClickAsync();
         await tab.Button("Sign out").ClickAsync();
