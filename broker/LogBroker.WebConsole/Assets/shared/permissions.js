@@ -31,6 +31,9 @@ let verdicts = new Map();
 /** @type {Need[]} */
 let unasked = [];
 
+/** @type {Set<HTMLElement[]>} For each request in flight, the buttons made since. They may join the page only after its response. */
+const waiting = new Set();
+
 /**
  * Forgets the permissions of the previous user.
  * @param {{ methods: string[] }} session
@@ -64,7 +67,8 @@ function mark(button) {
     }
 }
 
-async function askBroker() {
+/** @param {HTMLElement[]} buttons */
+async function askBroker(buttons) {
     const ofThisUser = verdicts;
     const all = unasked;
     unasked = [];
@@ -75,7 +79,8 @@ async function askBroker() {
         const allowed = await ask('POST permissions', {}, { body: needs }).catch(() => []);
         allowed.forEach((isAllowed, i) => ofThisUser.set(JSON.stringify(needs[i]), { isAllowed, askedMs: performance.now() }));
     }
-    for (const button of document.querySelectorAll('[data-needs]')) mark(/** @type {HTMLElement} */ (button));
+    waiting.delete(buttons);
+    for (const button of [...buttons, ...document.querySelectorAll('[data-needs]')]) mark(/** @type {HTMLElement} */ (button));
 }
 
 /** @param {Need} need */
@@ -84,7 +89,13 @@ function refresh(need) {
     const known = verdicts.get(key);
     if (known && performance.now() - known.askedMs < maxAgeMs) return;
     verdicts.set(key, { isAllowed: !known || known.isAllowed, askedMs: performance.now() });
-    if (unasked.push(need) === 1) queueMicrotask(askBroker);
+    unasked.push(need);
+    if (unasked.length > 1) return;
+
+    /** @type {HTMLElement[]} */
+    const buttons = [];
+    waiting.add(buttons);
+    queueMicrotask(() => askBroker(buttons));
 }
 
 /**
@@ -97,6 +108,7 @@ export function permitted(button, ...needs) {
     if (!isEnforced) return button;
     button.dataset.needs = JSON.stringify(needs);
     needs.forEach(refresh);
+    for (const buttons of waiting) buttons.push(button);
     mark(button);
     return button;
 }
