@@ -51,6 +51,24 @@ internal sealed class PartitionPager(ApiCall call, int partition, long from, lon
 
     public bool HasMore => isBackward ? Cursor > limit : Cursor < limit;
 
+    /// <summary>True if nothing is buffered, and there are offsets left to read.</summary>
+    public bool NeedsRecords => Head is null && HasMore;
+
+    /// <summary>The next offsets to read, as many as <paramref name="span"/>.</summary>
+    public (long From, long Until) NextRange(long span) =>
+        isBackward ? (Math.Max(limit, _nextRead - span), _nextRead) : (_nextRead, Math.Min(limit, _nextRead + span));
+
+    /// <summary>Takes all records of <see cref="NextRange"/>, oldest first, which the caller has read.</summary>
+    public void Fill(long span, IEnumerable<PageCandidate> records)
+    {
+        (long first, long end) = NextRange(span);
+        _nextRead = isBackward ? first : end;
+        foreach (PageCandidate record in isBackward ? records.Reverse() : records)
+        {
+            _records.Enqueue(record);
+        }
+    }
+
     /// <summary>Removes the next record. Returns null if it had to be read again, and has been deleted meanwhile.</summary>
     public async ValueTask<ConsumedRecord?> DequeueAsync()
     {
@@ -62,7 +80,7 @@ internal sealed class PartitionPager(ApiCall call, int partition, long from, lon
     /// <summary>Reads up to <paramref name="count"/> records, unless some are still buffered.</summary>
     public Task FillAsync(int count)
     {
-        if (Head is not null || !HasMore)
+        if (!NeedsRecords)
         {
             return Task.CompletedTask;
         }

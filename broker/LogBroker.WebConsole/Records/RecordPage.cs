@@ -18,6 +18,10 @@ internal static class RecordPage
 {
     private const int Rows = 50;
     private const int ReadConcurrency = 8;
+    private const int SpanMax = 64;
+
+    /// <summary>A node runs a limited number of searches, so only topics with more partitions than this use one.</summary>
+    private const int ReadsApartMax = 32;
 
     public static async Task<object> ReadAsync(ApiCall call)
     {
@@ -44,7 +48,7 @@ internal static class RecordPage
                 call, p, Math.Min(Math.Max(cursor[p], starts[p]), ends[p]), from is null ? starts[p] : ends[p], isBackward: from is null)),
         ];
         var decoded = new RecordRows(call);
-        List<RecordRow> rows = await MergeAsync(pagers, decoded, isBackward: from is null, call.Cancellation);
+        List<RecordRow> rows = await MergeAsync(call, pagers, decoded, isBackward: from is null);
         return new
         {
             Rows = rows,
@@ -76,12 +80,46 @@ internal static class RecordPage
     private static async Task<IReadOnlyList<ListedOffset>> ListAsync(ApiCall call, Position position, int[] partitions) =>
         partitions.Length == 0 ? [] : await call.Client.ListOffsetsAsync(call.Topic, position, partitions, call.Cancellation);
 
-    private static async Task<List<RecordRow>> MergeAsync(
-        PartitionPager[] pagers, RecordRows decoded, bool isBackward, CancellationToken cancellation)
+    /// <summary>
+    /// Reads the next offsets of many partitions with one search that matches everything, because a read for each would take seconds.
+    /// Transaction markers and compaction leave ranges empty, so it tries wider ones. A few partitions are left to read by themselves.
+    /// </summary>
+    private static async Task FillTogetherAsync(ApiCall call, PartitionPager[] pagers, int firstCount)
+    {
+        for (long span = firstCount; span <= SpanMax; span *= 4)
+        {
+            PartitionPager[] empty = [.. pagers.Where(pager => pager.NeedsRecords)];
+            if (empty.Length <= ReadConcurrency)
+            {
+                return;
+            }
+
+            var query = new SearchQuery
+            {
+                Partitions = [.. empty.Select(pager => pager.Partition)],
+                FromOffsets = empty.ToDictionary(pager => pager.Partition, pager => pager.NextRange(span).From),
+                UntilOffsets = empty.ToDictionary(pager => pager.Partition, pager => pager.NextRange(span).Until),
+                AllowGaps = true,
+            };
+            ILookup<int, PageCandidate> found = await call.Client.SearchAsync(call.Topic, query, call.Cancellation)
+                .ToLookupAsync(record => record.Partition, PageCandidate.Of, cancellationToken: call.Cancellation);
+            foreach (PartitionPager pager in empty)
+            {
+                pager.Fill(span, found[pager.Partition]);
+            }
+        }
+    }
+
+    private static async Task<List<RecordRow>> MergeAsync(ApiCall call, PartitionPager[] pagers, RecordRows decoded, bool isBackward)
     {
         // With many partitions, most contribute no row to the page, so read only enough of each to find that out.
         int firstCount = Math.Clamp(4 * Rows / Math.Max(1, pagers.Length), 1, Rows);
-        var parallel = new ParallelOptions { MaxDegreeOfParallelism = ReadConcurrency, CancellationToken = cancellation };
+        if (pagers.Length > ReadsApartMax)
+        {
+            await FillTogetherAsync(call, pagers, firstCount);
+        }
+
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = ReadConcurrency, CancellationToken = call.Cancellation };
         await Parallel.ForEachAsync(pagers, parallel, async (pager, _) => await pager.FillAsync(firstCount));
         var rows = new List<RecordRow>(Rows);
         while (rows.Count < Rows && pagers.Where(p => p.Head is not null).MinBy(p => isBackward ? -p.Head!.Time : p.Head!.Time) is { } next)

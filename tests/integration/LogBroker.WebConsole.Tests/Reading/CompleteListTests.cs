@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.RegularExpressions;
 using LogBroker.Client;
 using LogBroker.Protocol;
-using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
 namespace LogBroker.WebConsole.Tests;
@@ -82,8 +81,44 @@ public sealed class CompleteListTests(Chromium browser, Shop shop)
 
         async Task<int> ExportedAsync()
         {
-            IAPIResponse file = await tab.Page.APIRequest.GetAsync((await tab.Link("Export").GetAttributeAsync("href"))!);
+            var file = await tab.Page.APIRequest.GetAsync((await tab.Link("Export").GetAttributeAsync("href"))!);
             return (await file.TextAsync()).Count('\n');
+        }
+    }
+
+    [HeavyTheory]
+    [InlineData("", "Show older")]
+    [InlineData("start", "Show newer")]
+    public async Task The_pages_of_many_partitions_have_each_committed_record_once(string from, string more)
+    {
+        string site = await shop.SiteAsync();
+        string topic = "spread" + from;
+        await Shop.WriteAsync(shop.Client, topic, 250, Enumerable.Range(0, 40).Select(n => Shop.Order(n) with { Partition = n }));
+        await using TransactionalProducer producer = shop.Client.CreateTransactionalProducer(topic);
+        await using (Transaction aborted = await producer.BeginAsync(Cancellation))
+        {
+            await EnqueueAsync(aborted, 100);
+            await aborted.FlushAsync(Cancellation);
+        }
+
+        await using Transaction committed = await producer.BeginAsync(Cancellation);
+        await EnqueueAsync(committed, 40);
+        await committed.CommitAsync(Cancellation);
+        await Wait.UntilAsync(async () =>
+            await shop.Client.ReadAsync(topic, Position.Start, Position.End, null, null, Cancellation).CountAsync(Cancellation) == 80);
+
+        await using Tab tab = await browser.OpenAsync(site, $"/console/topics/{topic}/records?from={from}");
+        await tab.Button(more).ClickAsync();
+        await Expect(tab.Rows).ToHaveCountAsync(80);
+        IEnumerable<int> numbers = from == "" ? Enumerable.Range(0, 80).Reverse() : Enumerable.Range(0, 80);
+        await Expect(tab.Rows).ToHaveTextAsync(numbers.Select(n => new Regex($"A-{4700 + n}")));
+
+        async Task EnqueueAsync(Transaction transaction, int first)
+        {
+            for (int partition = 0; partition < 40; partition++)
+            {
+                await transaction.EnqueueAsync(topic, Shop.Order(first + partition) with { Partition = partition }, Cancellation);
+            }
         }
     }
 
