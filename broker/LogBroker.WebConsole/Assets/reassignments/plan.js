@@ -56,7 +56,7 @@ function planStep(planned, whyNothing) {
             h('p', !planned.warnings.length && 'The partitions stay available while they move. ',
                 'A move can be cancelled until it is done.'),
         ],
-        verb: removesReplicas ? 'Move and remove replicas' : 'Start moving',
+        verb: removesReplicas ? 'Remove replicas' : 'Start moving',
         isDangerous: removesReplicas,
         replaces: [moves.map(move => [nameOf(move), move.fromNodeIds]), planned.warnings],
 

@@ -177,6 +177,9 @@ export function confirm(first) {
         form.lastChild.before(doubt);
         ignoreDoubleClick(form.lastChild);
         (form.querySelector('input:enabled:not([type=checkbox]), textarea:enabled') ?? form.querySelector('.cancel')).focus();
+
+        // The warnings of a long plan are at its top.
+        dialog.scrollTop = 0;
     }
 
     function setChanging(value) {
@@ -220,7 +223,8 @@ export function confirm(first) {
             if (newer) show(formOf({ ...newer, isHarmless: false }, previous));
             else await carryOut(step, values);
         } catch (error) {
-            if (!dialog.open) toast(`${step.title} ${error.message} ${doubt.textContent}`, 'bad');
+            const what = step.title.replace(/\?$/, '');
+            if (!dialog.open) toast(`${what}: ${doubt.textContent || 'Failed.'} (${error.message})`, 'bad');
             throw error;
         } finally {
             setChanging(false);

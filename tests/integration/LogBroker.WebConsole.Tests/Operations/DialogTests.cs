@@ -161,7 +161,7 @@ public sealed class DialogTests(Chromium browser, Shop shop)
         await Expect(tab.Page.Locator("dialog")).ToHaveCountAsync(0);
         await shop.Client.Topics.DeleteAsync("slow", cancellationToken: Cancellation);
         await request.ContinueAsync();
-        await Expect(tab.Page.Locator(".toasts .bad")).ToContainTextAsync("Change segment.bytes of slow?");
+        await Expect(tab.Page.Locator(".toasts .bad")).ToContainTextAsync("Change segment.bytes of slow: Failed.");
         await Expect(tab.Page.Locator(".toasts .good")).ToHaveCountAsync(0);
         await tab.CheckLayoutAsync("failed-toast");
         await tab.Button("Dismiss").ClickAsync();

@@ -23,7 +23,7 @@ public sealed class PlanTests(Chromium browser, SecuredCluster cluster, Shop sho
 
         await cluster.Admin.Cluster.ReassignAsync([new WantedNodes("films", 0, [1, 2])], validateOnly: false, Cancellation);
         await Wait.UntilAsync(async () => (await cluster.Admin.Cluster.ListMovesAsync()).IsAtRest);
-        await tab.Button("Move and remove replicas").ClickAsync();
+        await tab.Button("Remove replicas").ClickAsync();
         await tab.SeesAsync("This is the new plan.This cuts 1 partition from 2 replicas to 1");
         Assert.Equal([1, 2], (await cluster.Admin.Topics.GetAsync("films", Cancellation)).Partitions[0].ReplicaNodeIds);
 
