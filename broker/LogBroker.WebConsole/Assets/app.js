@@ -21,6 +21,8 @@ import { queueView } from './queues/queue.js';
 import { queuesView } from './queues/queues.js';
 import { schemaView } from './schemas/schema.js';
 import { schemasView } from './schemas/schemas.js';
+import { defaultsView } from './settings/defaults.js';
+import { limitsView } from './settings/limits.js';
 import { settingsView } from './settings/settings.js';
 import { signInView } from './sign-in.js';
 import { topicView } from './topics/topic.js';
@@ -30,6 +32,7 @@ import { empty, failure, heading, toast } from './shared/widgets.js';
 const views = {
     cluster: clusterView, topics: topicsView, groups: groupsView, group: groupView, queues: queuesView, queue: queueView,
     schemas: schemasView, schema: schemaView, settings: settingsView, node: nodeView, connections: connectionsView,
+    defaults: defaultsView, limits: limitsView,
     access: usersView, user: userView, acls: aclsView, quotas: quotasView,
     reassignments: reassignmentsView, transactions: transactionsView, transaction: transactionView,
 };

@@ -60,6 +60,10 @@ internal static class ClusterLeaderCommands
                 int id = NodeIdArguments.Parse(context.Arguments.GetRequiredValue(node));
                 await using LogBrokerClient client = context.CreateClient();
                 await client.Cluster.SetDrainingAsync(id, isDraining: true, ct);
+
+                // After the change, because a drain must not wait for nodes that are down.
+                await using LogBrokerClient quick = context.CreateQuickClient();
+                ChangeConfirmation.Warn(context, (await DrainPlan.OfAsync(new PlanLookups(quick, ct), id)).Warnings);
                 int? leads = null;
                 string message = $"node {id} is draining; see: logbroker cluster nodes";
                 if (context.Arguments.GetValue(wait))

@@ -2,19 +2,13 @@ using System.CommandLine;
 using System.Globalization;
 using LogBroker.Client;
 using LogBroker.Protocol;
+using static LogBroker.Inspection.PrefixUse;
 
 namespace LogBroker.Cli;
 
 /// <summary><c>limit set</c>, <c>list</c> and <c>delete</c>.</summary>
 internal static class LimitCommands
 {
-    private const string Partitions = "partitions";
-    private const string Bytes = "bytes";
-    private const string MinReplicas = "min-replicas";
-    private const string AllowMemory = "allow-memory";
-
-    public static readonly string[] Keys = [Partitions, Bytes, MinReplicas, AllowMemory];
-
     public static CliCommand Create() =>
         new("limit", "Limit the partitions, bytes and settings of the topics with a prefix.") { Set(), List(), Delete() };
 
@@ -145,23 +139,11 @@ internal static class LimitCommands
         OutputRecord[] records = usage is null ? [] : [ToRecord(usage)];
         string message = limits.IsEmpty ? $"prefix {limits.Prefix} has no limits now" : $"limits are now: {limits}";
         context.ReportResult(new OutputRecord { { "limits", records } }, message);
-        if (usage is not null && Exceeded(usage) is [_, ..] exceeded)
+        if (usage is not null && WarningOf(usage) is { } warning)
         {
-            string effect = exceeded.Contains(Bytes) ? ", so its producers are refused" : "";
-            context.Info($"warning: the prefix already breaks {string.Join(", ", exceeded)}{effect}; see: logbroker limit list");
+            context.Info($"warning: {warning}; see: logbroker limit list");
         }
     }
-
-    private static string[] Exceeded(PrefixUsageDescription usage) =>
-    [
-        .. Keys.Where(key => key switch
-        {
-            Partitions => usage.Partitions > usage.Limits.PartitionsMax,
-            Bytes => usage.Bytes > usage.Limits.BytesMax,
-            MinReplicas => usage.Partitions > 0 && usage.FewestReplicas < usage.Limits.ReplicasMin,
-            _ => usage.MemoryTopics > 0 && !usage.Limits.AllowsMemoryDurability,
-        }),
-    ];
 
     private static OutputRecord ToRecord(PrefixUsageDescription usage) => new()
     {

@@ -162,60 +162,34 @@ internal static class QueueChangeCommands
     private static async Task<ExitCode> AlterAsync(
         CommandContext context, string name, QueueUpdate update, ChangeConfirmation change, CancellationToken ct)
     {
-        await using LogBrokerClient client = context.CreateClient();
-        QueueDefinition before = await client.Queues.GetAsync(name, ct);
-        update = WithValuesOfNewQueue(update, before);
-        QueueDefinition planned = await client.Queues.UpdateAsync(name, update, validateOnly: true, ct);
-        List<string> removed = [.. Lines(before).Except(Lines(planned))], added = [.. Lines(planned).Except(Lines(before))];
-        foreach (var line in removed)
-        {
-            ChangeConfirmation.DiffLine(context, '-', line);
-        }
-
-        foreach (var line in added)
-        {
-            ChangeConfirmation.DiffLine(context, '+', line);
-        }
-
-        await QueueRetention.WarnAsync(context, client, planned.Topics.Except(before.Topics), ct);
-        bool differs = removed.Count + added.Count > 0;
-        if (!differs || context.Arguments.GetValue(change.DryRun))
-        {
-            context.ReportResult(QueueRecords.Definition(planned), differs ? "nothing was changed (dry run)" : "nothing to change");
-            return ExitCode.Ok;
-        }
-
-        await context.ConfirmAsync(context.Arguments.GetValue(change.Yes), $"change queue {name}?", ct);
-        QueueDefinition after = await client.Queues.UpdateAsync(name, update, validateOnly: false, ct);
-        context.ReportResult(QueueRecords.Definition(after), $"changed queue {name}");
-        return ExitCode.Ok;
-
-        static IEnumerable<string> Lines(QueueDefinition queue) => queue.Topics.Select(topic => $"topic {topic}")
-            .Concat(queue.Settings.Select(s => $"{s.Key}={s.Value}{(s.IsDefault ? " (default)" : "")}"));
-    }
-
-    /// <summary>The broker would unset a key to Kafka's default, which for example drops dead records.</summary>
-    private static QueueUpdate WithValuesOfNewQueue(QueueUpdate update, QueueDefinition queue)
-    {
         if (update.Unset.FirstOrDefault(update.Set.ContainsKey) is { } both)
         {
             throw CliException.Usage($"{both} is both set and unset", "leave out one of them");
         }
 
-        string? firstTopic = queue.Topics.Except(update.RemoveTopics).Concat(update.AddTopics).FirstOrDefault();
-        if (firstTopic is null && update.Unset.Contains(QueueSetting.DeadLetterTopic))
+        await using LogBrokerClient client = context.CreateClient();
+        QueueChangePlan plan = await QueueChangePlan.OfAsync(client, name, update, ct);
+        foreach (var line in plan.RemovedLines)
         {
-            throw CliException.Usage(
-                $"--unset {QueueSetting.DeadLetterTopic}: a new queue names it after its first topic, and queue {queue.Name} reads none",
-                "use --dead-letter-topic TOPIC");
+            ChangeConfirmation.DiffLine(context, '-', line);
         }
 
-        IReadOnlyDictionary<string, string> ofNewQueue = NewQueueSettings.For(firstTopic ?? "");
-        return update with
+        foreach (var line in plan.AddedLines)
         {
-            Set = update.Set.Concat(ofNewQueue.Where(setting => update.Unset.Contains(setting.Key))).ToDictionary(),
-            Unset = [.. update.Unset.Except(ofNewQueue.Keys)],
-        };
+            ChangeConfirmation.DiffLine(context, '+', line);
+        }
+
+        ChangeConfirmation.Warn(context, plan.Warnings);
+        if (!plan.Differs || context.Arguments.GetValue(change.DryRun))
+        {
+            context.ReportResult(QueueRecords.Definition(plan.After), plan.Differs ? "nothing was changed (dry run)" : "nothing to change");
+            return ExitCode.Ok;
+        }
+
+        await context.ConfirmAsync(context.Arguments.GetValue(change.Yes), $"change queue {name}?", ct);
+        QueueDefinition after = await client.Queues.UpdateAsync(name, plan.Update, validateOnly: false, ct);
+        context.ReportResult(QueueRecords.Definition(after), $"changed queue {name}");
+        return ExitCode.Ok;
     }
 
     /// <summary>Leaves out a topic that cannot be described now, because the reset may have been applied already.</summary>

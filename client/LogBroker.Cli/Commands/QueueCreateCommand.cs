@@ -64,13 +64,8 @@ internal sealed class QueueCreateCommand
         await using LogBrokerClient client = context.CreateClient();
         try
         {
-            QueueDefinition queue = await CreateAsync(context, client, name, topics, settings, ct);
-            context.ReportResult(
-                QueueRecords.Definition(queue),
-                arguments.GetValue(_dryRun) ? $"queue {name} can be created; nothing changed (dry run)"
-                    : $"created queue {name} on {string.Join(", ", topics)}; "
-                        + (queue.DeadLetterTopic is { } dead ? $"dead letters go to {dead}" : "it drops dead records"));
-            await QueueRetention.WarnAsync(context, client, topics, ct);
+            var creation = new QueueCreation(name, topics, settings, (int)(arguments.GetValue(_partitions) ?? 0));
+            Report(context, await creation.RunAsync(client, arguments.GetValue(_dryRun), ct));
         }
         catch (LogBrokerException e) when (e.Reason == ErrorCode.QueueAlreadyExists && arguments.GetValue(_ifNotExists))
         {
@@ -81,66 +76,26 @@ internal sealed class QueueCreateCommand
         return ExitCode.Ok;
     }
 
-    private async Task<QueueDefinition> CreateAsync(
-        CommandContext context, LogBrokerClient client, string name, string[] topics, Dictionary<string, string> settings,
-        CancellationToken ct)
+    private void Report(CommandContext context, CreatedQueue created)
     {
         bool isDry = context.Arguments.GetValue(_dryRun);
-        try
+        if (created.NewTopics.Count == 0 && context.Arguments.GetValue(_partitions) is not null)
         {
-            QueueDefinition queue = await client.Queues.CreateAsync(name, topics, settings, isDry, ct);
-            if (context.Arguments.GetValue(_partitions) is not null)
-            {
-                context.Info("--partitions has no effect on a topic that exists; see: logbroker topic add-partitions --help");
-            }
-
-            return queue;
-        }
-        catch (LogBrokerException e) when (e.Reason == ErrorCode.UnknownTopicOrPartition)
-        {
-            // The broker looks for the topics last, so the rest of the request is valid.
-            await CreateMissingTopicsAsync(context, client, topics, isDry, ct);
+            context.Info("--partitions has no effect on a topic that exists; see: logbroker topic add-partitions --help");
         }
 
-        return isDry
-            ? new QueueDefinition(name, topics, [.. settings.Select(s => new QueueSetting(s.Key, s.Value, IsDefault: false))])
-            : await client.Queues.CreateAsync(name, topics, settings, validateOnly: false, ct);
-    }
-
-    private async Task CreateMissingTopicsAsync(
-        CommandContext context, LogBrokerClient client, string[] topics, bool isDry, CancellationToken ct)
-    {
-        var planned = new List<TopicDescription>();
-        foreach (string topic in topics)
+        foreach (TopicDescription topic in created.NewTopics)
         {
-            try
-            {
-                if (await QueueRetention.FindAsync(client, topic, ct) is null)
-                {
-                    planned.Add(await client.Topics.CreateAsync(topic, Configure, validateOnly: true, ct));
-                }
-            }
-            catch (LogBrokerException e) when (e.Reason == ErrorCode.TopicAlreadyExists)
-            {
-                // Another run of the same script was faster.
-            }
-        }
-
-        foreach (TopicDescription topic in planned)
-        {
-            if (!isDry)
-            {
-                await client.Topics.EnsureAsync(topic.Name, Configure, ct);
-            }
-
             context.Info($"{(isDry ? "would create" : "created")} topic {topic.Name} with "
                 + $"{HumanSize.Counted(topic.Partitions.Count, "partition")} and {QueueRetention.Key}={QueueRetention.Wait}");
         }
 
-        void Configure(TopicSpec spec)
-        {
-            spec.Partitions = (int)(context.Arguments.GetValue(_partitions) ?? 0);
-            spec.Config[QueueRetention.Key] = QueueRetention.Wait;
-        }
+        QueueDefinition queue = created.Queue;
+        context.ReportResult(
+            QueueRecords.Definition(queue),
+            isDry ? $"queue {queue.Name} can be created; nothing changed (dry run)"
+                : $"created queue {queue.Name} on {string.Join(", ", queue.Topics)}; "
+                    + (queue.DeadLetterTopic is { } dead ? $"dead letters go to {dead}" : "it drops dead records"));
+        ChangeConfirmation.Warn(context, created.Warnings);
     }
 }

@@ -1,5 +1,4 @@
 using LogBroker.Client;
-using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
@@ -8,25 +7,6 @@ internal static class QueueRetention
 {
     public const string Key = TopicSettings.QueuesKey;
     public const string Wait = TopicSettings.Wait;
-
-    /// <summary>Warns if a topic can delete records that a queue has not finished. Says nothing if its settings cannot be read.</summary>
-    public static async Task WarnAsync(CommandContext context, LogBrokerClient client, IEnumerable<string> topics, CancellationToken ct)
-    {
-        foreach (string topic in topics)
-        {
-            var settings = new TopicSettings((await FindAsync(client, topic, ct))?.Config ?? []);
-            if (await FindLossAsync(client, topic, settings, ct) is { } reason)
-            {
-                context.Info($"warning: the retention of topic {topic} can delete records that a queue has not finished, because "
-                    + $"{OutputText.EscapeControlChars(reason)}; prevent that with: logbroker topic alter {topic} --set {Key}={Wait}");
-            }
-
-            if (settings.Compacts)
-            {
-                context.Info($"warning: topic {topic} is compacted, so the queue may miss a record whose key is written again");
-            }
-        }
-    }
 
     /// <summary>Warns if a topic can delete a record before it is due. Says nothing if its settings cannot be read.</summary>
     public static async Task WarnOfDelayAsync(CommandContext context, string topic, TimeSpan delay, CancellationToken ct)
@@ -53,31 +33,6 @@ internal static class QueueRetention
         {
             // Producing reports what is wrong.
         }
-    }
-
-    /// <summary>Describes a topic; null if it does not exist.</summary>
-    public static async Task<TopicDescription?> FindAsync(LogBrokerClient client, string topic, CancellationToken ct)
-    {
-        try
-        {
-            return await client.Topics.GetAsync(topic, ct);
-        }
-        catch (LogBrokerException e) when (e.Reason == ErrorCode.UnknownTopicOrPartition)
-        {
-            return null;
-        }
-    }
-
-    private static async Task<string?> FindLossAsync(LogBrokerClient client, string topic, TopicSettings settings, CancellationToken ct)
-    {
-        if (settings.WhyJobsCanBeDeleted(null) is { } reason)
-        {
-            return reason;
-        }
-
-        return settings.RetentionMs is null
-            ? null
-            : await QueuesOf(client, topic, ct).Select(settings.WhyJobsCanExpire).FirstOrDefaultAsync(why => why is not null, ct);
     }
 
     private static IAsyncEnumerable<QueueDefinition> QueuesOf(LogBrokerClient client, string topic, CancellationToken ct) =>

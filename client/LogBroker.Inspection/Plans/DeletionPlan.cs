@@ -77,7 +77,8 @@ internal static class DeletionPlan
         return warnings;
     }
 
-    private static async Task<string> LostJobsAsync(PlanLookups lookups, string queue, string topic)
+    /// <summary>Counts the jobs that a queue loses with one of its topics.</summary>
+    public static async Task<string> LostJobsAsync(PlanLookups lookups, string queue, string topic)
     {
         Lookup<QueueDescription> found = await lookups.RunAsync(ct => lookups.Client.Queues.DescribeAsync(queue, ct));
         QueuePartitionDescription[] partitions = [.. found.Value?.Partitions.Where(partition => partition.Topic == topic) ?? []];

@@ -3,9 +3,10 @@ import { connectionList } from '../connections/connections.js';
 import { historySection } from '../samples/history.js';
 import { nodeMeasures, trafficCharts } from '../samples/traffic-charts.js';
 import { ask, withQuery } from '../shared/api.js';
-import { h } from '../shared/dom.js';
+import { h, update } from '../shared/dom.js';
 import { count, duration, size } from '../shared/format.js';
 import { heading, notice, refreshed, section, stats } from '../shared/widgets.js';
+import { drainButton } from './leaders.js';
 import { nodeState } from './nodes.js';
 
 /** @param {import('./nodes.js').Status | null} status */
@@ -36,7 +37,7 @@ function summary(node) {
 export function nodeView({ query, signal }) {
     if (!/^[1-9]\d{0,8}$/.test(query.get('id') || '')) return null;
     const id = Number(query.get('id'));
-    const details = h('div.stack');
+    const [details, draining] = [h('div.stack'), h('div')];
 
     /** @param {{ nodes: import('./nodes.js').Node[] }} cluster */
     function draw({ nodes }) {
@@ -47,12 +48,10 @@ export function nodeView({ query, signal }) {
                 historySection(trafficCharts, load => Promise.all([load({ kind: 'node', measures: nodeMeasures, node: id })]), signal),
                 section('Connections', connectionList(signal, id)));
         }
+        update(draining, nodes.length > 1 && drainButton(id, node.described.isDraining, view.reload));
         return summary(node);
     }
-    const actions = h('a.button', { href: withQuery('/console/settings', { node: id }) }, 'Settings of this node');
-    return [
-        heading(`Node ${id}`, { above: ['Cluster', '/console/cluster'], below: null, actions }),
-        refreshed(signal, () => ask('GET cluster', {}, { signal }), draw),
-        details,
-    ];
+    const view = refreshed(signal, () => ask('GET cluster', {}, { signal }), draw);
+    const actions = [draining, h('a.button', { href: withQuery('/console/settings', { node: id }) }, 'Settings of this node')];
+    return [heading(`Node ${id}`, { above: ['Cluster', '/console/cluster'], below: null, actions }), view, details];
 }

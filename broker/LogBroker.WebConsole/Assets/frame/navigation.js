@@ -14,7 +14,7 @@ export const areas = [
     ['transactions', 'Transactions', 'x', ['transaction']],
     ['reassignments', 'Reassignments', 'r'],
     ['access', 'Access', 'a', ['user', 'acls', 'quotas']],
-    ['settings', 'Settings', ','],
+    ['settings', 'Settings', ',', ['defaults', 'limits']],
 ];
 
 /** @param {boolean} isExpanded */

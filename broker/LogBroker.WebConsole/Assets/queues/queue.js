@@ -8,6 +8,8 @@ import { deadLetters } from './dead-letters.js';
 import { fill, h, update } from '../shared/dom.js';
 import { count, counted, duration, unknown } from '../shared/format.js';
 import { list } from '../shared/list.js';
+import { cancelButton } from './cancel-jobs.js';
+import { deleteButton, settingButton, topicsButton } from './queue-changes.js';
 import { filterButton, purgeButton } from './queue-dialogs.js';
 import { queueBadge, reasonOf, states } from './queue-state.js';
 import { heading, notice, refreshed, section, stats } from '../shared/widgets.js';
@@ -115,7 +117,12 @@ export function queueView({ query, signal }) {
         noun: 'worker', id: 'workers', columns: workerColumns, text: one => `${one.clientId} ${one.id} ${one.host}`,
         none: () => h('p', 'None now.'),
     });
-    const settingList = list({ noun: 'setting', id: 'settings', columns: settingColumns, text: one => `${one.key} ${one.value}` });
+    const reload = () => view.reload();
+    const settingList = list({
+        noun: 'setting', id: 'settings', text: one => `${one.key} ${one.value}`,
+        columns: [...settingColumns, ['Action', one => settingButton(name, one, reload), 'number']],
+        tools: [topicsButton(name, reload), deleteButton(name)],
+    });
 
     /** @type {Queue | undefined} */
     let shown;
@@ -145,6 +152,6 @@ export function queueView({ query, signal }) {
         return summary(queue, lag.total, pendingLetters);
     };
     const view = refreshed(signal, load, draw);
-    const actions = [filterButton(name, view.reload), purgeButton(name, view.reload)];
+    const actions = [filterButton(name, view.reload), cancelButton(name, view.reload), purgeButton(name, view.reload)];
     return [heading(visible(name), { above: ['Queues', '/console/queues'], actions }), view, details];
 }

@@ -8,6 +8,7 @@ import { visible } from '../shared/bytes.js';
 import { h } from '../shared/dom.js';
 import { count, duration } from '../shared/format.js';
 import { list } from '../shared/list.js';
+import { newQueueButton } from './new-queue.js';
 import { queueBadge } from './queue-state.js';
 import { empty, heading, refreshed } from '../shared/widgets.js';
 
@@ -42,8 +43,8 @@ export function queuesView({ signal }) {
         noun: 'queue', columns, sort: 'queue',
         text: ({ name, topics, lag }) => `${name} ${topics.join(' ')} ${trendText(lag)}`,
         onShown: shown => lags.load(shown.map(({ name }) => name)),
-        none: () => empty('No queues yet', 'Start a queue handler or a share consumer, or use ', h('code', 'logbroker queue create'), '.'),
+        none: () => empty('No queues yet', 'Create one here, or start a queue handler or a share consumer.'),
     });
     const draw = (/** @type {{ queues: Listed[], gaps: string[] }} */ loaded) => [gapNotice(loaded.gaps), queues.of(loaded.queues)];
-    return [heading('Queues'), refreshed(signal, () => ask('GET queues', {}, { signal }), draw)];
+    return [heading('Queues', { actions: newQueueButton() }), refreshed(signal, () => ask('GET queues', {}, { signal }), draw)];
 }

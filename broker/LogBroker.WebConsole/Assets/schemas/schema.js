@@ -1,10 +1,12 @@
 // One subject: the text of a version, or its difference from another version.
 import { ask, go } from '../shared/api.js';
 import { visible } from '../shared/bytes.js';
-import { fill, h } from '../shared/dom.js';
+import { fill, h, update } from '../shared/dom.js';
 import { count, counted } from '../shared/format.js';
+import { onTopic, permitted } from '../shared/permissions.js';
+import { changeLevel } from './compatibility.js';
 import { diffLines } from './line-diff.js';
-import { subjectAddress, typeNames } from './schemas.js';
+import { checkSchema, registerVersion, subjectAddress, topicOf, typeNames } from './new-version.js';
 import { failure, heading, loading, notice, section, select, stats, table } from '../shared/widgets.js';
 
 /** @typedef {{ name: string, subject: string, version: number }} Reference */
@@ -71,7 +73,8 @@ function details(name, subject) {
     const { shown, compared } = subject;
     const pair = compared && [compared, shown].sort((one, other) => one.version - other.version);
     return [
-        stats(['Type', typeNames[shown.type]], ['Schema id', `${shown.id}`], ['Compatibility', subject.compatibility], ['Mode', subject.mode]),
+        stats(['Type', typeNames[shown.type]], ['Schema id', `${shown.id}`], ['Compatibility', subject.compatibility],
+            ['Mode', subject.mode]),
         subject.versions.length > 1 && controls(name, subject),
         shown.isDeleted && notice('warn', `Version ${shown.version} is soft-deleted. Its records can still be decoded.`),
         pair ? difference(pair[0], pair[1]) : section(`Version ${shown.version}`, code('Schema', visible(shown.text))),
@@ -79,11 +82,25 @@ function details(name, subject) {
     ];
 }
 
+/** @type {(name: string, shown: Schema, changed: () => unknown) => HTMLElement[]} */
+const buttons = (name, shown, changed) => [
+    h('button', { onclick: () => checkSchema(name, shown) }, 'Check a schema…'),
+    permitted(h('button', { onclick: () => changeLevel(name, changed) }, 'Change compatibility…'),
+        onTopic('alterConfigs', topicOf(name))),
+    permitted(h('button.primary', { onclick: () => registerVersion(name, shown) }, 'New version…'), onTopic('write', topicOf(name))),
+];
+
 /** @param {{ query: URLSearchParams, signal: AbortSignal }} context */
 export function schemaView({ query, signal }) {
     const name = query.get('subject') || '';
-    const view = h('div.stack', loading());
-    ask('GET subject', Object.fromEntries(query), { signal })
-        .then(subject => fill(view, details(name, subject)), error => fill(view, failure(error)));
-    return [heading(visible(name), { above: ['Schemas', '/console/schemas'], below: null, actions: null }), view];
+    const [view, actions] = [h('div.stack', loading()), h('div.actions')];
+
+    /** @param {Subject} subject */
+    function draw(subject) {
+        fill(view, details(name, subject));
+        update(actions, buttons(name, subject.shown, load));
+    }
+    const load = () => ask('GET subject', Object.fromEntries(query), { signal }).then(draw, error => fill(view, failure(error)));
+    load();
+    return [heading(visible(name), { above: ['Schemas', '/console/schemas'], below: null, actions }), view];
 }

@@ -1,18 +1,14 @@
 // The list of the schema registry's subjects.
-import { ask, withQuery } from '../shared/api.js';
+import { ask } from '../shared/api.js';
 import { visible } from '../shared/bytes.js';
-import { h } from '../shared/dom.js';
+import { h, icon } from '../shared/dom.js';
 import { count } from '../shared/format.js';
 import { list } from '../shared/list.js';
+import { onTopic, permitted } from '../shared/permissions.js';
 import { empty, heading, refreshed } from '../shared/widgets.js';
+import { registerSchema, subjectAddress, typeNames } from './new-version.js';
 
 /** @typedef {{ name: string, type: string, versions: number, id: number, compatibility: string }} Listed */
-
-/** @type {Record<string, string>} */
-export const typeNames = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' };
-
-/** @type {(subject: string, parameters?: object) => string} */
-export const subjectAddress = (subject, parameters) => withQuery('/console/schema', { subject, ...parameters });
 
 /** @type {import('../shared/list.js').Column<Listed>[]} */
 const columns = [
@@ -27,8 +23,9 @@ const columns = [
 export function schemasView({ signal }) {
     const subjects = list({
         noun: 'subject', columns, sort: 'subject', text: ({ name, type }) => `${name} ${typeNames[type]}`,
-        none: () => empty('No schemas yet', 'Register one with ', h('code', 'logbroker schema register'), ', or start the broker with ',
+        none: () => empty('No schemas yet', 'Register one here, or start the broker with ',
             h('code', '--registry 127.0.0.1:8081'), ' for Confluent\'s serializers.'),
     });
-    return [heading('Schemas'), refreshed(signal, () => ask('GET subjects', {}, { signal }), subjects.of)];
+    const actions = permitted(h('button.primary', { onclick: registerSchema }, icon('plus'), 'Register a schema'), onTopic('write'));
+    return [heading('Schemas', { actions }), refreshed(signal, () => ask('GET subjects', {}, { signal }), subjects.of)];
 }

@@ -3,6 +3,7 @@ import { fill, h, update } from '../shared/dom.js';
 import { duration, size } from '../shared/format.js';
 import { keepInAddress, list } from '../shared/list.js';
 import { check, failure, heading, links, loading } from '../shared/widgets.js';
+import { settingsTabs } from './settings-tabs.js';
 
 /** 604800000 is hard to read as a week. */
 function meaning({ key, value, unit }) {
@@ -42,6 +43,7 @@ export function settingsView({ query, signal, session }) {
         heading(`Settings of node ${node}`, {
             below: h('p.facts', 'A node reads them when it starts: from flags, the environment and its file.'),
         }),
+        settingsTabs('settings'),
         content,
     ];
 }

@@ -5,6 +5,7 @@ import { h, update } from '../shared/dom.js';
 import { count, counted, size, unknown } from '../shared/format.js';
 import { list } from '../shared/list.js';
 import { onTopic, permitted } from '../shared/permissions.js';
+import { transferButton } from '../cluster/leaders.js';
 import { overviewView } from './overview.js';
 import { partitionActions } from './partition-dialogs.js';
 import { produceView } from '../records/produce.js';
@@ -24,11 +25,12 @@ function partitionState({ state, progress, figures }) {
 }
 
 function partitionsView({ topic, signal }) {
+    const leader = one => h('div.toolbar', `Node ${one.leaderNodeId}`, transferButton(topic, one, view.reload));
     const columns = [
         ['Partition', one => h('a', { href: topicAddress(topic, 'records', { partition: one.partition }) }, `Partition ${one.partition}`),
             'nowrap', one => one.partition],
         ['State', one => [stateBadge(partitionState(one)), one.detail && h('small', one.detail)], '', partitionState],
-        ['Leader', one => (one.leaderNodeId ? `Node ${one.leaderNodeId}` : 'none'), 'nowrap', one => one.leaderNodeId],
+        ['Leader', one => (one.leaderNodeId ? leader(one) : 'none'), 'nowrap', one => one.leaderNodeId],
         ['Replicas', replicas, 'wide'],
         ['Epoch', one => count(one.leaderEpoch), 'number.roomy', one => one.leaderEpoch],
         ['Log start', ({ figures }) => count(figures?.logStartOffset), 'number.wide', ({ figures }) => figures?.logStartOffset],
@@ -38,7 +40,8 @@ function partitionsView({ topic, signal }) {
     ];
     const text = one => `partition ${one.partition} ${one.state} node ${one.leaderNodeId} ${one.detail}`;
     const partitions = list({ noun: 'partition', id: 'partitions', sort: 'partition', columns, text, tools: partitionActions(topic) });
-    return refreshed(signal, () => ask('GET partitions', { topic }, { signal }), partitions.of);
+    const view = refreshed(signal, () => ask('GET partitions', { topic }, { signal }), partitions.of);
+    return view;
 }
 
 function topicSettingsView({ topic, signal, describe }) {

@@ -45,7 +45,7 @@ internal sealed class ClusterFileReader(FileProblems problems)
         }
         catch (CliException e)
         {
-            string known = LimitCommands.Keys.Contains(key) ? "" : $"; {e.Hint}";
+            string known = PrefixUse.Keys.Contains(key) ? "" : $"; {e.Hint}";
             return new BrokerError(ErrorCode.InvalidArgument, e.Message + known);
         }
     }

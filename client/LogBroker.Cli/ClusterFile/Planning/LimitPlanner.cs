@@ -95,7 +95,7 @@ internal sealed class LimitPlanner(LogBrokerClient client, ClusterPlan plan, Pru
     {
         Dictionary<string, string> was = LimitCommands.ValuesOf(before);
         Dictionary<string, string> now = LimitCommands.ValuesOf(after);
-        IEnumerable<string> transitions = LimitCommands.Keys.Where(key => was.GetValueOrDefault(key) != now.GetValueOrDefault(key))
+        IEnumerable<string> transitions = PrefixUse.Keys.Where(key => was.GetValueOrDefault(key) != now.GetValueOrDefault(key))
             .Select(key => PlannedChange.Transition(key, was.GetValueOrDefault(key), now.GetValueOrDefault(key)));
         (ChangeAction action, IEnumerable<string> details) = (before.IsEmpty, after.IsEmpty) switch
         {
