@@ -15,7 +15,8 @@ public sealed class ButtonContrastTests(Chromium browser, Shop shop)
         () => {
             const rules = [...document.styleSheets].flatMap(sheet => [...sheet.cssRules]).map(rule => rule.cssText).join('\n');
             const classes = new Set([...rules.matchAll(/button\.([a-z-]+)/g)].map(found => found[1]));
-            const add = (parent, className) => parent.append(Object.assign(document.createElement('button'), { className, textContent: 'A' }));
+            const add = (parent, className) =>
+                parent.append(Object.assign(document.createElement('button'), { className, textContent: 'A' }));
             const main = document.querySelector('main');
             for (const surface of ['', 'card', 'notice warn', 'notice bad']) {
                 const parent = Object.assign(main.appendChild(document.createElement('div')), { className: surface });
