@@ -10,13 +10,14 @@ internal static class GroupsApi
 
     public static async Task<object> DescribeAsync(ApiCall call)
     {
-        GroupDescription group = await call.Client.Groups.DescribeAsync(call.Required("group"), call.Cancellation);
-        Task<BlockingTransaction[]?> blockers = BlockersAsync(call, group);
+        string id = call.Required("group");
+        Task<GroupLag?> lag = LagAsync(call, id);
+        GroupDescription group = await DescriptionAsync(call, id);
         return new
         {
             Group = group,
-            Lag = await LagAsync(call, group.Group),
-            Transactions = await blockers,
+            Transactions = await BlockersAsync(call, group),
+            Lag = await lag,
             DeletedUnread = group.Partitions.Where(p => p.Committed >= 0 && p.Committed < p.LogStart)
                 .Select(p => new { p.Topic, p.Partition, Records = p.Gaps.RecordsBetween(p.Committed, p.LogStart) })
                 .Where(p => p.Records > 0),
@@ -51,6 +52,19 @@ internal static class GroupsApi
             .ToDictionary(t => new TopicPartition(t.Topic, t.Partition), t => t.After);
         OffsetPlan plan = await call.Client.Groups.PlanResetAsync(call.Required("group"), offsets, call.Cancellation);
         return await plan.ApplyAsync(cancellationToken: call.Cancellation);
+    }
+
+    /// <summary>A client waits for the leader of an offline partition until its timeout, so the fast one goes first.</summary>
+    private static async Task<GroupDescription> DescriptionAsync(ApiCall call, string group)
+    {
+        try
+        {
+            return await call.Session.FastClient.Groups.DescribeAsync(group, call.Cancellation);
+        }
+        catch (LogBrokerException e) when (e.IsRetriable)
+        {
+            return await call.Client.Groups.DescribeAsync(group, call.Cancellation);
+        }
     }
 
     /// <summary>

@@ -10,19 +10,8 @@ import { notice } from '../shared/widgets.js';
 
 const namedMax = 10;
 
-/**
- * As in "orders: 0, 1; payments: 4".
- * @param {Partition[]} partitions
- */
-export function listed(partitions) {
-    /** @type {Map<string, number[]>} */
-    const byTopic = new Map(partitions.map(({ topic }) => [topic, []]));
-    for (const { topic, partition } of partitions) byTopic.get(topic)?.push(partition);
-    return [...byTopic].map(([topic, numbers]) => `${topic}: ${numbers.join(', ')}`).join('; ') || 'none';
-}
-
 /** @param {Partition[]} partitions */
-const firstListed = partitions => listed(partitions.slice(0, namedMax))
+const firstListed = partitions => partitions.slice(0, namedMax).map(one => `${one.topic}/${one.partition}`).join(', ')
     + (partitions.length > namedMax ? ` and ${counted(partitions.length - namedMax, 'other partition')}` : '');
 
 /**

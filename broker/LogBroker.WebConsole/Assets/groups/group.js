@@ -11,11 +11,16 @@ import { kept } from '../shared/kept.js';
 import { list } from '../shared/list.js';
 import { onGroup, permitted } from '../shared/permissions.js';
 import { deleteGroup, resetOffsets } from './group-dialogs.js';
-import { deletedNotice, listed, transactionNotices, unknownLagNotice } from './group-notices.js';
+import { deletedNotice, transactionNotices, unknownLagNotice } from './group-notices.js';
 import { heading, meter, notice, refreshed, section, stateBadge, stats } from '../shared/widgets.js';
 import { memberName, whyBehind } from './why-behind.js';
 
 const nameOf = ({ topic, partition }) => `${topic}/${partition}`;
+
+function listed(partitions) {
+    const byTopic = Map.groupBy(partitions, one => one.topic);
+    return [...byTopic].map(([topic, own]) => `${topic}: ${own.map(one => one.partition).join(', ')}`).join('; ') || 'none';
+}
 
 const memberColumns = [
     ['Member', one => [memberName(one), h('small', h('code', visible(one.memberId)))], 'name', memberName],

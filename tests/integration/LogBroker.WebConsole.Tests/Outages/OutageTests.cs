@@ -74,7 +74,7 @@ public sealed class OutageTests(Chromium browser) : IAsyncDisposable
         await _nodes[2].KillAsync();
         await using Tab tab = await browser.OpenAsync(Site, "/console/group?id=late");
         await tab.SeesAsync("Reading waits for the transaction of importer");
-        await tab.SeesAsync($"The lag is unknown in metrics: {lost}");
+        await tab.SeesAsync($"The lag is unknown in metrics/{lost}");
         await tab.SeesAsync("Lag in records≥ 20");
         await tab.CheckLayoutAsync("group-broken");
         await tail.SeesAsync($"Partition {lost} is leaderless");
@@ -98,7 +98,7 @@ public sealed class OutageTests(Chromium browser) : IAsyncDisposable
             await route.FulfillAsync(new() { Response = response, Body = json.ToJsonString() });
         });
         await tab.Page.GotoAsync("/console/group?id=late");
-        await tab.SeesAsync($"Reading waits for an open transactionIt has written to metrics: {alive}");
+        await tab.SeesAsync($"Reading waits for an open transactionIt has written to metrics/{alive}");
         await tab.Page.UnrouteAllAsync(new() { Behavior = Microsoft.Playwright.UnrouteBehavior.IgnoreErrors });
     }
 
