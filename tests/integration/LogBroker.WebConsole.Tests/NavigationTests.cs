@@ -59,7 +59,7 @@ public sealed class NavigationTests(Chromium browser, Shop shop)
 
         await tab.Link("Topics").ClickAsync();
         await tab.Button("New topic").ClickAsync();
-        await Expect(tab.Field("Keep records for")).ToHaveAttributeAsync("placeholder", "7 d (default)");
+        await Expect(tab.Field("Keep records for")).ToHaveAttributeAsync("placeholder", "7 days (default)");
         string? partitions = await tab.Field("Partitions").GetAttributeAsync("placeholder");
         await tab.CheckLayoutAsync("topic-defaults");
         await tab.Field("Keep records for").FillAsync("12 h");

@@ -1,5 +1,4 @@
 using LogBroker.Client;
-using LogBroker.Inspection;
 
 namespace LogBroker.EndToEnd.Tests.Cli;
 

@@ -1,4 +1,3 @@
-using LogBroker.Client;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 using Position = LogBroker.Client.Position;
