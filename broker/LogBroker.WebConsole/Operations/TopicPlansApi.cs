@@ -21,12 +21,13 @@ internal static class TopicPlansApi
     /// <summary>Says what is lost with a topic. Fails without the permission to delete it.</summary>
     public static async Task<object> PlanDeletionAsync(ApiCall call)
     {
-        TopicDescription topic = await call.Session.Topics.GetAsync(call.Topic, call.Cancellation);
+        SurveyedTopic surveyed = await call.Session.Topics.SurveyAsync(call.Topic, call.Cancellation);
+        TopicDescription topic = surveyed.Topic;
         await call.Client.Topics.DeleteAsync(topic.Name, topic.TopicId, validateOnly: true, call.Cancellation);
         return new
         {
             topic.TopicId,
-            Contents = DeletionPlan.ContentsOf(topic),
+            Contents = DeletionPlan.ContentsOf(surveyed),
             Warnings = await DeletionPlan.WarningsAsync(call.Client, [topic], call.Cancellation),
         };
     }

@@ -93,13 +93,13 @@ internal static class TopicDeleteCommands
             Run = async (context, ct) =>
             {
                 await using LogBrokerClient client = context.CreateClient();
-                var found = new List<TopicDescription>();
+                var surveyed = new List<SurveyedTopic>();
                 await using var survey = new TopicSurvey(client, context.CreateQuickClient());
                 foreach (string topic in context.Arguments.GetRequiredValue(names).Distinct())
                 {
                     try
                     {
-                        found.Add(await survey.GetAsync(topic, ct));
+                        surveyed.Add(await survey.SurveyAsync(topic, ct));
                     }
                     catch (LogBrokerException e)
                         when (e.Reason == ErrorCode.UnknownTopicOrPartition && context.Arguments.GetValue(ifExists))
@@ -109,7 +109,8 @@ internal static class TopicDeleteCommands
                 }
 
                 bool isDry = context.Arguments.GetValue(change.DryRun);
-                foreach (TopicDescription topic in found)
+                List<TopicDescription> found = surveyed.ConvertAll(one => one.Topic);
+                foreach (SurveyedTopic topic in surveyed)
                 {
                     ChangeConfirmation.DiffLine(context, '-', DeletionPlan.ContentsOf(topic));
                 }

@@ -7,10 +7,10 @@ internal static class DeletionPlan
 {
     private const int ParallelQueues = 16;
 
-    /// <param name="topic">As its leaders describe it.</param>
-    public static string ContentsOf(TopicDescription topic)
+    public static string ContentsOf(SurveyedTopic surveyed)
     {
-        PartitionDescription[] online = [.. topic.Partitions.Where(DueRecords.IsCountable)];
+        TopicDescription topic = surveyed.Topic;
+        PartitionDescription[] online = [.. topic.Partitions.Where(surveyed.HasFigures)];
         long archived = online.Sum(p => p.ArchivedBytes);
         int offline = topic.Partitions.Count - online.Length;
         string partitions = $"topic {topic.Name}: {HumanSize.Counted(topic.Partitions.Count, "partition")}";

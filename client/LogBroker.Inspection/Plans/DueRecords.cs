@@ -24,8 +24,9 @@ internal static class DueRecords
 
     private static async Task<List<string>> CountAsync(PlanLookups lookups, SettingsChange change, CancellationToken ct)
     {
-        TopicDescription topic = await lookups.Topics.GetAsync(change.Topic, ct);
-        PartitionDescription[] online = [.. topic.Partitions.Where(IsCountable)];
+        SurveyedTopic surveyed = await lookups.Topics.SurveyAsync(change.Topic, ct);
+        TopicDescription topic = surveyed.Topic;
+        PartitionDescription[] online = [.. topic.Partitions.Where(surveyed.HasFigures)];
         List<string> due = [];
         if (change.LowerRetentionMs is { } ms)
         {

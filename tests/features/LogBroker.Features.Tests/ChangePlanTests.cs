@@ -70,8 +70,10 @@ public sealed class ChangePlanTests
         await using LogBrokerTestServer server = await ServerTests.StartAsync(new LogBrokerTestServerOptions { Nodes = 3 });
         await using LogBrokerClient client = server.CreateClient();
         await client.Topics.CreateAsync("wide", topic => topic.Partitions = 2);
-        await client.Topics.CreateAsync("alone", topic => topic.Partitions = 1);
-        CliRun cut = (await RunAsync(server, "cluster reassign -t alone --to 3 --apply --wait")).MustSucceed();
+        await client.Topics.CreateAsync("cut", topic => topic.Partitions = 1);
+        TopicDescription alone = await client.Topics.CreateAsync("alone", topic => (topic.Partitions, topic.ReplicationFactor) = (3, 1));
+        int onThird = alone.Partitions.Single(partition => partition.ReplicaNodeIds is [3]).Partition;
+        CliRun cut = (await RunAsync(server, "cluster reassign -t cut --to 1 --apply --wait")).MustSucceed();
         Assert.Contains("warning: this cuts 1 partition from 3 replicas to 1", cut.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("warning", cut.Output, StringComparison.Ordinal);
 
@@ -81,8 +83,6 @@ public sealed class ChangePlanTests
         {
             await Wait.UntilAsync(async () =>
                 (await client.Cluster.ListNodesAsync(node.Server)).Nodes is [_, { IsDraining: true }, { State: NodeState.Silent }]);
-            await Wait.UntilAsync(async () =>
-                (await client.Topics.GetAsync("alone", node.Server, default)).Partitions[0].State == PartitionState.Leaderless);
         }
 
         (string Line, string Plan)[] cases =
@@ -90,17 +90,29 @@ public sealed class ChangePlanTests
             ("cluster reassign -t wide --to 1,2", "node 3 is down, so its copies of 2 partitions are deleted only when it is back"),
             ("cluster reassign -t wide --to 1,2", "node 2 is drained, and has replicas of 2 partitions"),
             ("cluster reassign -t wide --to 1,3", "moving 2 partitions waits until a majority of the old replicas is up, and a majority"),
-            ("cluster reassign -t alone --to 1", "moving 1 partition waits"),
+            ($"cluster reassign -t alone -p {onThird} --to 1", "moving 1 partition waits"),
             ("topic alter wide -c min.insync.replicas=3 --dry-run", "node 3 is down, so writes with acks=all to 2 partitions"),
-            ("topic alter alone -c retention.ms=1h --dry-run", "- deletes alone: an unknown number of records in 1 offline partition"),
-            ("topic delete alone --dry-run", "1 partition, offline, with an unknown number of records"),
+            ("topic alter alone -c retention.ms=1h --dry-run", "- deletes alone: an unknown number of records"),
+            ("topic delete alone --dry-run", "an unknown number of records"),
             ("topic delete wide --dry-run", "node 3 is down, so the deletion in its replicas of 2 partitions waits"),
             ("topic add-partitions wide 3 --dry-run", "node 3 is down; a new replica on it is created only when it is back"),
         ];
         foreach ((string line, string plan) in cases)
         {
-            Assert.Contains(plan, (await RunAsync(server, line)).MustSucceed().Error, StringComparison.Ordinal);
+            CliRun run = await CliRun.With([.. line.Split(' '), "-s", server.Nodes[0].Server], nodeTimeout: TimeSpan.FromSeconds(10));
+            Assert.Contains(plan, run.MustSucceed().Error, StringComparison.Ordinal);
         }
+    }
+
+    /// <summary>A node without a replica still names a frozen node as the leader, and knows no offsets.</summary>
+    [Fact]
+    public void A_partition_whose_leader_does_not_respond_is_not_counted_as_empty()
+    {
+        var stale = new PartitionDescription(0, 3, 1, [3], 0, 0, 0, PartitionState.Online, "node 3 leads it");
+        var topic = new TopicDescription("t", "id", [stale], [], false, 1);
+        Assert.Equal(
+            "topic t: 1 partition, offline, with an unknown number of records",
+            DeletionPlan.ContentsOf(TopicSurvey.Merge(topic, [(3, null)])));
     }
 
     [Fact]

@@ -64,7 +64,7 @@ internal sealed class TopicPruning(LogBrokerClient client, TopicSurvey survey, C
             Validate = async ct =>
             {
                 await client.Topics.DeleteAsync(topic.Name, topic.TopicId, validateOnly: true, ct);
-                plan.AddLosses(DeletionPlan.ContentsOf(await survey.GetAsync(topic.Name, ct)));
+                plan.AddLosses(DeletionPlan.ContentsOf(await survey.SurveyAsync(topic.Name, ct)));
                 plan.AddWarnings(await DeletionPlan.WarningsAsync(client, [topic], ct));
             },
         });
