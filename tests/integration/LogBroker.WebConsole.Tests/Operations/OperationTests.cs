@@ -186,9 +186,8 @@ public sealed class OperationTests(Chromium browser, SecuredCluster cluster)
             await cluster.Admin.ReadAsync("orders", Position.At(10), Position.End, [1]).Select(r => r.Copy()).SingleAsync();
         Assert.Equal(["source", "expires-at"], copy.Headers.Select(header => header.Key));
 
-        await admin.Page.RouteAsync(
-            "**/group-dead-letters?*",
-            route => route.FulfillAsync(new() { Json = new { found = Array.Empty<int>(), stoppedAt = "orders" } }));
+        var cutShort = new { found = Array.Empty<int>(), denied = Array.Empty<string>(), stoppedAt = "orders" };
+        await admin.Page.RouteAsync("**/group-dead-letters?*", route => route.FulfillAsync(new() { Json = cutShort }));
         await admin.Link("Groups").First.ClickAsync();
         await admin.Link("billing").ClickAsync();
         await admin.SeesAsync("The search ran out of time in orders.dead");
