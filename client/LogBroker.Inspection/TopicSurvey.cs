@@ -52,7 +52,12 @@ internal sealed class TopicSurvey : IAsyncDisposable
 
     /// <summary>All topics by name.</summary>
     /// <exception cref="LogBrokerException">No node responds.</exception>
-    public async IAsyncEnumerable<TopicDescription> ListAsync(
+    public IAsyncEnumerable<TopicDescription> ListAsync(bool includeInternal, CancellationToken ct) =>
+        SurveyAllAsync(includeInternal, ct).Select(surveyed => surveyed.Topic);
+
+    /// <summary>All topics by name, and which of their leaders did not respond.</summary>
+    /// <exception cref="LogBrokerException">No node responds.</exception>
+    public async IAsyncEnumerable<SurveyedTopic> SurveyAllAsync(
         bool includeInternal, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken ct)
     {
         Dictionary<int, string> addresses = await AddressesAsync(ct);
@@ -64,7 +69,7 @@ internal sealed class TopicSurvey : IAsyncDisposable
                     .ToDictionary(t => t.TopicId))));
         await foreach (TopicDescription topic in _client.Topics.ListAsync(includeInternal, ct))
         {
-            yield return Merge(topic, responses.Select(s => (s.Node, s.ById.GetValueOrDefault(topic.TopicId)))).Topic;
+            yield return Merge(topic, responses.Select(s => (s.Node, s.ById.GetValueOrDefault(topic.TopicId))));
         }
     }
 

@@ -38,10 +38,11 @@ internal static class LimitsApi
     /// <summary>The controller counts only prefixes that have limits. This counts the topics that the user may describe.</summary>
     private static async Task<PrefixUsageDescription> CountAsync(ApiCall call, PrefixLimits limits, CancellationToken ct)
     {
-        List<TopicDescription> topics =
-            await call.Session.Topics.ListAsync(includeInternal: false, ct).Where(topic => limits.Matches(topic.Name)).ToListAsync(ct);
+        List<SurveyedTopic> surveyed = await call.Session.Topics.SurveyAllAsync(includeInternal: false, ct)
+            .Where(one => limits.Matches(one.Topic.Name)).ToListAsync(ct);
+        List<TopicDescription> topics = [.. surveyed.Select(one => one.Topic)];
         PartitionDescription[] partitions = [.. topics.SelectMany(topic => topic.Partitions)];
-        int uncounted = partitions.Count(partition => !DueRecords.IsCountable(partition));
+        int uncounted = surveyed.Sum(one => one.Topic.Partitions.Count(partition => !one.HasFigures(partition)));
         if (uncounted > 0)
         {
             throw new LogBrokerException(ErrorCode.Busy, $"it has {HumanSize.Counted(uncounted, "offline partition")}");

@@ -6,8 +6,6 @@ namespace LogBroker.Inspection;
 /// <summary>Counts what a change of a topic's settings makes due for deletion. Upper bounds: retention deletes whole segments.</summary>
 internal static class DueRecords
 {
-    public static bool IsCountable(PartitionDescription partition) => partition is { State: PartitionState.Online, HighWatermark: >= 0 };
-
     /// <summary>Returns a phrase for each kind of data that may go; none if nothing is due yet.</summary>
     public static async Task<List<string>> DescribeAsync(PlanLookups lookups, SettingsChange change)
     {
