@@ -35,10 +35,9 @@ public sealed class SignInTests(Chromium browser)
         Assert.Equal("", await tab.Page.EvaluateAsync<string>("document.cookie"));
 
         await tab.Link("Produce").ClickAsync();
-        await tab.Button("Produce…").ClickAsync();
-        await tab.Button("Write").ClickAsync();
-        await tab.SeesAsync("User:shop is not authorised: no permission to Write");
-        await tab.Button("Cancel").ClickAsync();
+        await Expect(tab.Button("Produce…")).ToBeDisabledAsync();
+        await tab.Button("Produce…").PressAsync("Enter");
+        await tab.SeesAsync("You have no permission to Write topic orders.");
         await tab.Link("Cluster").ClickAsync();
         await tab.Link("Go to your topics").ClickAsync();
         await Expect(tab.Page.Locator("td.name")).ToHaveTextAsync(["orders"]);

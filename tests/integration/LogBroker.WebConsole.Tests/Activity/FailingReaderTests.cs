@@ -12,35 +12,35 @@ public sealed class FailingReaderTests(Chromium browser, Shop shop)
     public async Task A_queue_whose_jobs_all_fail_says_so_and_counts_its_pending_letters()
     {
         string site = await shop.SiteAsync();
-        await Shop.WriteAsync(shop.Client, "faxes", 1, []);
+        await Shop.WriteAsync(shop.Client, "pagers", 1, []);
         await shop.Client.Queues.CreateAsync(
-            "faxing", ["faxes"], new Dictionary<string, string> { [QueueSetting.Attempts] = "1" }, cancellationToken: Cancellation);
+            "paging", ["pagers"], new Dictionary<string, string> { [QueueSetting.Attempts] = "1" }, cancellationToken: Cancellation);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         Task worker = shop.Client.HandleQueueAsync<string, string>(
-            "faxing", (_, _) => throw new InvalidOperationException("no line"), cancellationToken: stop.Token);
-        await using Tab tab = await browser.OpenAsync(site, "/console/queue?name=faxing");
+            "paging", (_, _) => throw new InvalidOperationException("no line"), cancellationToken: stop.Token);
+        await using Tab tab = await browser.OpenAsync(site, "/console/queue?name=paging");
         await tab.SeesAsync("Dead in total0Pending dead letters0");
         await Expect(tab.Page.Locator(".legend .dead dd")).ToHaveTextAsync("0");
-        await Shop.WriteAsync(shop.Client, "faxes", 1, Enumerable.Range(0, 1_001).Select(n => Shop.Record($"{n}", "page")));
+        await Shop.WriteAsync(shop.Client, "pagers", 1, Enumerable.Range(0, 1_001).Select(n => Shop.Record($"{n}", "page")));
         await tab.SeesAsync("The queue is failing: 100 % of the jobs");
         await tab.CheckLayoutAsync("queue-failing");
         await tab.SeesAsync("Dead in total1,001Pending dead letters1,000+");
         await tab.Page.GotoAsync("/console/queues");
-        await Shop.WriteAsync(shop.Client, "faxes", 1, [Shop.Order(0)]);
-        await Expect(tab.TableRow("faxing").Locator(".badge.bad")).ToHaveTextAsync(["Failing", "Jobs fail"]);
-        await Expect(tab.TableRow("faxing")).ToContainTextAsync("1,002");
+        await Shop.WriteAsync(shop.Client, "pagers", 1, [Shop.Order(0)]);
+        await Expect(tab.TableRow("paging").Locator(".badge.bad")).ToHaveTextAsync(["Failing", "Jobs fail"]);
+        await Expect(tab.TableRow("paging")).ToContainTextAsync("1,002");
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => worker);
 
-        await tab.Page.GotoAsync("/console/topics/faxes.dead/record?partition=0&offset=0");
+        await tab.Page.GotoAsync("/console/topics/pagers.dead/record?partition=0&offset=0");
         await Expect(tab.Page.Locator(".dead-letter .badge")).ToHaveTextAsync("Pending");
-        await shop.Client.Queues.RedriveAsync("faxing", new() { Filter = dead => dead.Record.Offset < 10 }, Cancellation);
+        await shop.Client.Queues.RedriveAsync("paging", new() { Filter = dead => dead.Record.Offset < 10 }, Cancellation);
         await tab.Page.ReloadAsync();
         await Expect(tab.Page.Locator(".dead-letter .badge")).ToHaveTextAsync("Already redriven");
         await Expect(tab.Button("Redrive in its queue…")).ToBeHiddenAsync();
-        await tab.Link("faxing").ClickAsync();
+        await tab.Link("paging").ClickAsync();
         await tab.SeesAsync("Dead in total1,002Pending dead letters992");
-        await shop.Client.Queues.DeleteAsync("faxing", cancellationToken: Cancellation);
+        await shop.Client.Queues.DeleteAsync("paging", cancellationToken: Cancellation);
     }
 
     [HeavyFact]

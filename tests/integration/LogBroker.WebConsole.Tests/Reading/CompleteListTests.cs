@@ -179,9 +179,9 @@ public sealed class CompleteListTests(Chromium browser, Shop shop)
         string site = await shop.SiteAsync();
         const string Schema = """{"type":"record","name":"Account","fields":[{"name":"id","type":"int"}]}""";
         int id = (await shop.Client.Schemas.RegisterAsync("any.Account", new SchemaDefinition(SchemaFormat.Avro, Schema))).Version.Id;
-        await shop.Client.Topics.CreateAsync("balances", spec => spec.Config["cleanup.policy"] = "compact", false, Cancellation);
-        await Shop.WriteAsync(shop.Client, "balances", 1, Enumerable.Range(1, 3).Select(Balance));
-        await using Tab tab = await browser.OpenAsync(site, "/console/topics/balances/table");
+        await shop.Client.Topics.CreateAsync("avro-balances", spec => spec.Config["cleanup.policy"] = "compact", false, Cancellation);
+        await Shop.WriteAsync(shop.Client, "avro-balances", 1, Enumerable.Range(1, 3).Select(Balance));
+        await using Tab tab = await browser.OpenAsync(site, "/console/topics/avro-balances/table");
         await Expect(tab.Rows.Locator(".key")).ToHaveTextAsync(["""{"id":1}""", """{"id":2}""", """{"id":3}"""]);
         await tab.EnterAsync("Key or key prefix", """{"id":2}""");
         await Expect(tab.Rows).ToHaveTextAsync([new Regex("balance 2")]);
