@@ -90,7 +90,8 @@ internal sealed class NodeGauges(
             n => ProgressOfPeer(n).Select(l => l.LagMs).DefaultIfEmpty(0).Max() / 1000);
     }
 
-    private IEnumerable<DirtyStats> DirtyParts() => cluster.Hosted.Replicas.Select(r => ReplicaCompaction.Of(r).DirtyStats);
+    private IEnumerable<DirtyStats> DirtyParts() =>
+        cluster.Hosted.ReplicasOf(topic => topic.Config.IsCompacted).Select(r => ReplicaCompaction.Of(r).DirtyStats);
 
     private IEnumerable<ReplicaProgress> ProgressOfPeer(NodeId node) =>
         peers.All().SelectMany(r => r.Progress).Where(p => p.Node == node);

@@ -16,8 +16,9 @@ internal sealed class QueueGauges(QueueNode node, QueueWorkers workers)
     public IEnumerable<RetentionWait> RetentionWaits =>
         Partitions.Select(partition => partition.Monitor.RetentionWait).OfType<RetentionWait>();
 
-    private IEnumerable<QueuePartition> Partitions =>
-        node.Cluster.Hosted.Replicas.SelectMany(replica => ReplicaQueues.Of(replica)?.Partitions ?? []);
+    private IEnumerable<QueuePartition> Partitions => node.Cluster.Hosted
+        .ReplicasOf(topic => node.Cluster.Queues.Reading(topic.Id).Any())
+        .SelectMany(replica => ReplicaQueues.Of(replica)?.Partitions ?? []);
 
     private IEnumerable<IGrouping<string, QueuePartitionStatus>> Queues => Partitions
         .Where(partition => partition.Monitor.Published is not null)

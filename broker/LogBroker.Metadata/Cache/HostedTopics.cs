@@ -38,8 +38,11 @@ internal sealed class HostedTopics
     /// <summary>Partitions of all topics, wherever their replicas are.</summary>
     public int PartitionCount => Topics.Sum(t => t.Partitions.Length);
 
-    public IEnumerable<PartitionReplica> Replicas =>
-        _byName.Values.SelectMany(t => t.Partitions).Select(p => p.Replica).OfType<PartitionReplica>();
+    public IEnumerable<PartitionReplica> Replicas => ReplicasOf(_ => true);
+
+    /// <summary>The open replicas of some topics. Cheaper than to filter <see cref="Replicas"/>, which touches every partition.</summary>
+    public IEnumerable<PartitionReplica> ReplicasOf(Func<TopicInfo, bool> isWanted) =>
+        _byName.Values.Where(t => isWanted(t.Info)).SelectMany(t => t.Partitions).Select(p => p.Replica).OfType<PartitionReplica>();
 
     public HostedTopic? Find(string name) => _byName.GetValueOrDefault(name);
 

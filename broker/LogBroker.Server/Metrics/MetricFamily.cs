@@ -35,6 +35,7 @@ internal sealed class MetricFamily(Instrument instrument, MetricType type, bool 
 
     private readonly DateTimeOffset _createdAt = TimeProvider.System.GetUtcNow();
     private readonly ConcurrentDictionary<TagValues, MetricSeries> _series = [];
+    private int _count; // the dictionary's own Count takes all of its locks
     private volatile int _cleansUpAt = CleanUpMin;
 
     public string Name { get; } = instrument.Name.Replace('.', '_');
@@ -82,6 +83,7 @@ internal sealed class MetricFamily(Instrument instrument, MetricType type, bool 
         if (isObservable)
         {
             _series.Clear();
+            Volatile.Write(ref _count, 0);
         }
         else
         {
@@ -114,12 +116,12 @@ internal sealed class MetricFamily(Instrument instrument, MetricType type, bool 
 
     private MetricSeries Add(TagValues key, ReadOnlySpan<KeyValuePair<string, object?>> tags)
     {
-        if (!isObservable && _series.Count >= _cleansUpAt)
+        if (!isObservable && Volatile.Read(ref _count) >= _cleansUpAt)
         {
             RemoveObsolete();
         }
 
-        if (_series.Count >= SeriesMax)
+        if (Volatile.Read(ref _count) >= SeriesMax)
         {
             key = TagValues.Overflow;
             tags = OverflowTags;
@@ -132,17 +134,26 @@ internal sealed class MetricFamily(Instrument instrument, MetricType type, bool 
             Group = Find(tags, "group"),
             Queue = Find(tags, "queue"),
         };
-        return _series.GetOrAdd(key, series);
+        MetricSeries kept = _series.GetOrAdd(key, series);
+        if (kept == series)
+        {
+            Interlocked.Increment(ref _count);
+        }
+
+        return kept;
     }
 
     private void RemoveObsolete()
     {
         foreach (var series in _series.Where(series => isObsolete(series.Value)))
         {
-            _series.TryRemove(series);
+            if (_series.TryRemove(series))
+            {
+                Interlocked.Decrement(ref _count);
+            }
         }
 
-        _cleansUpAt = Math.Max(CleanUpMin, 2 * _series.Count);
+        _cleansUpAt = Math.Max(CleanUpMin, 2 * Volatile.Read(ref _count));
     }
 
     private static string? Find(ReadOnlySpan<KeyValuePair<string, object?>> tags, string name)

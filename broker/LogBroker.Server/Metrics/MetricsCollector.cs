@@ -20,7 +20,9 @@ internal sealed class MetricsCollector : IDisposable
         "dotnet.process.cpu.time", "dotnet.thread_pool.thread.count", "dotnet.thread_pool.queue.length",
     ];
 
-    private readonly MeterListener _listener = new();
+    // A listener reads all of its observable instruments or none, so those with a series for each partition have their own.
+    private readonly MeterListener _overview;
+    private readonly MeterListener _partitions;
     private readonly ConcurrentDictionary<MetricFamily, byte> _families = [];
     private readonly Lock _scraping = new();
     private volatile Func<MetricSeries, bool> _isObsolete = _ => false;
@@ -28,34 +30,8 @@ internal sealed class MetricsCollector : IDisposable
     /// <summary>Begins to listen; instruments made earlier are included.</summary>
     public MetricsCollector()
     {
-        _listener.InstrumentPublished = (instrument, listener) =>
-        {
-            bool isOurs = instrument.Meter.Name.StartsWith("LogBroker.", StringComparison.Ordinal);
-            if (!isOurs && !(instrument.Meter.Name == "System.Runtime" && RuntimeInstruments.Contains(instrument.Name)))
-            {
-                return;
-            }
-
-            var family = new MetricFamily(instrument, TypeOf(instrument), instrument.IsObservable, series => _isObsolete(series));
-            if (instrument.Meter.Name == StorageMetrics.MeterName)
-            {
-                family.StartAtZero();
-            }
-
-            _families[family] = 0;
-            listener.EnableMeasurementEvents(instrument, family);
-        };
-        _listener.MeasurementsCompleted = (instrument, state) =>
-        {
-            if (state is MetricFamily family)
-            {
-                _families.TryRemove(family, out _);
-            }
-        };
-        _listener.SetMeasurementEventCallback<long>(static (_, value, tags, state) => ((MetricFamily)state!).Record(value, tags));
-        _listener.SetMeasurementEventCallback<int>(static (_, value, tags, state) => ((MetricFamily)state!).Record(value, tags));
-        _listener.SetMeasurementEventCallback<double>(static (_, value, tags, state) => ((MetricFamily)state!).Record(value, tags));
-        _listener.Start();
+        _overview = Listen(instrument => IsCollected(instrument) && !IsPerPartition(instrument));
+        _partitions = Listen(instrument => IsCollected(instrument) && IsPerPartition(instrument));
     }
 
     /// <summary>From now on, removes the series of topics and queues that no longer exist.</summary>
@@ -70,17 +46,14 @@ internal sealed class MetricsCollector : IDisposable
     {
         lock (_scraping)
         {
-            foreach (Exception failure in Scrape())
+            foreach (Exception failure in Scrape(withPartitions))
             {
                 text.Append("# not read: ").Append(failure.Message.ReplaceLineEndings(" ")).Append('\n');
             }
 
-            foreach (var family in _families.Keys.OrderBy(f => f.Name, StringComparer.Ordinal))
+            foreach (var family in Families(withPartitions).OrderBy(f => f.Name, StringComparer.Ordinal))
             {
-                if (withPartitions || !family.Name.StartsWith(PartitionPrefix, StringComparison.Ordinal))
-                {
-                    family.WriteTo(text, isShown ?? (_ => true));
-                }
+                family.WriteTo(text, isShown ?? (_ => true));
             }
         }
     }
@@ -90,12 +63,35 @@ internal sealed class MetricsCollector : IDisposable
     {
         lock (_scraping)
         {
-            Scrape();
+            Scrape(withPartitions: true);
             return [.. _families.Keys.Select(family => (family, family.Series))];
         }
     }
 
-    public void Dispose() => _listener.Dispose();
+    public void Dispose()
+    {
+        _overview.Dispose();
+        _partitions.Dispose();
+    }
+
+    private static bool IsCollected(Instrument instrument) => instrument.Meter.Name.StartsWith("LogBroker.", StringComparison.Ordinal)
+        || (instrument.Meter.Name == "System.Runtime" && RuntimeInstruments.Contains(instrument.Name));
+
+    private static bool IsPerPartition(Instrument instrument) => instrument.Name.StartsWith(PartitionPrefix, StringComparison.Ordinal);
+
+    /// <summary>Reads a listener's observable instruments, and returns their failures.</summary>
+    private static Exception[] Observe(MeterListener listener)
+    {
+        try
+        {
+            listener.RecordObservableInstruments();
+            return [];
+        }
+        catch (AggregateException failures)
+        {
+            return [.. failures.InnerExceptions];
+        }
+    }
 
     private static MetricType TypeOf(Instrument instrument)
     {
@@ -114,22 +110,55 @@ internal sealed class MetricsCollector : IDisposable
         return kind == typeof(Counter<>) || kind == typeof(ObservableCounter<>) ? MetricType.Counter : MetricType.Gauge;
     }
 
-    /// <summary>Brings the families up to date. Returns the failures of observable instruments.</summary>
-    private Exception[] Scrape()
+    private MeterListener Listen(Func<Instrument, bool> isWanted)
     {
-        foreach (var family in _families.Keys)
+        var listener = new MeterListener
+        {
+            InstrumentPublished = (instrument, self) =>
+            {
+                if (isWanted(instrument))
+                {
+                    self.EnableMeasurementEvents(instrument, AddFamily(instrument));
+                }
+            },
+            MeasurementsCompleted = (instrument, state) =>
+            {
+                if (state is MetricFamily family)
+                {
+                    _families.TryRemove(family, out _);
+                }
+            },
+        };
+        listener.SetMeasurementEventCallback<long>(static (_, value, tags, state) => ((MetricFamily)state!).Record(value, tags));
+        listener.SetMeasurementEventCallback<int>(static (_, value, tags, state) => ((MetricFamily)state!).Record(value, tags));
+        listener.SetMeasurementEventCallback<double>(static (_, value, tags, state) => ((MetricFamily)state!).Record(value, tags));
+        listener.Start();
+        return listener;
+    }
+
+    private MetricFamily AddFamily(Instrument instrument)
+    {
+        var family = new MetricFamily(instrument, TypeOf(instrument), instrument.IsObservable, series => _isObsolete(series));
+        if (instrument.Meter.Name == StorageMetrics.MeterName)
+        {
+            family.StartAtZero();
+        }
+
+        _families[family] = 0;
+        return family;
+    }
+
+    private IEnumerable<MetricFamily> Families(bool withPartitions) =>
+        _families.Keys.Where(family => withPartitions || !IsPerPartition(family.Instrument));
+
+    /// <summary>Brings the families up to date. Returns the failures of observable instruments.</summary>
+    private Exception[] Scrape(bool withPartitions)
+    {
+        foreach (var family in Families(withPartitions))
         {
             family.BeginScrape();
         }
 
-        try
-        {
-            _listener.RecordObservableInstruments();
-            return [];
-        }
-        catch (AggregateException failures)
-        {
-            return [.. failures.InnerExceptions];
-        }
+        return withPartitions ? [.. Observe(_overview), .. Observe(_partitions)] : Observe(_overview);
     }
 }
