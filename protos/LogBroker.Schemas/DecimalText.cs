@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Numerics;
+using System.Runtime.InteropServices;
 using System.Text;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 
 namespace LogBroker.Schemas;
@@ -69,6 +71,17 @@ internal static partial class DecimalText
 
         json.Write(digits[whole..]);
         return null;
+    }
+
+    /// <summary>Reads a number, or a string with one. Returns null if it has more digits or decimal places.</summary>
+    public static BigInteger? Unscaled(JsonElement value, int precision, int scale)
+    {
+        if (value.ValueKind == JsonValueKind.Number && precision <= DecodedType.UsualDigitsMax)
+        {
+            return ExactNumber.Parse(JsonMarshal.GetRawUtf8Value(value))?.Unscaled(precision, scale);
+        }
+
+        return TryParse(value.ToString(), scale, out BigInteger unscaled) && Digits(unscaled) <= precision ? unscaled : null;
     }
 
     /// <summary>Reads a number at a given scale. Fails if it has more decimal places.</summary>

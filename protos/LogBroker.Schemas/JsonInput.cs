@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -16,9 +17,21 @@ internal static class JsonInput
     public static JsonDocument Parse(ReadOnlySpan<byte> json)
     {
         var options = new JsonDocumentOptions { MaxDepth = SchemaLimits.RecordDepthMax };
-        return Problem(json, options) is { } problem
-            ? throw new SchemaMismatchException("the value " + problem)
-            : JsonDocument.Parse(json.ToArray(), options);
+        try
+        {
+            // The document checks neither UTF-8 nor that escaped surrogates come in pairs.
+            bool hasPlainStrings = Utf8.IsValid(json) && json.IndexOf("\\u"u8) < 0;
+            if (hasPlainStrings || Problem(json, options) is null)
+            {
+                return JsonDocument.Parse(json.ToArray(), options);
+            }
+        }
+        catch (JsonException)
+        {
+            // The second reading finds the words for it.
+        }
+
+        throw new SchemaMismatchException("the value " + Problem(json, options));
     }
 
     /// <summary>Parses a schema. It skips comments, as the Java parsers do.</summary>
@@ -62,6 +75,13 @@ internal static class JsonInput
         }
 
         return properties;
+    }
+
+    /// <summary>Returns a string as UTF-8. It allocates only for one with escapes.</summary>
+    public static ReadOnlySpan<byte> Utf8Of(JsonElement text)
+    {
+        ReadOnlySpan<byte> written = JsonMarshal.GetRawUtf8Value(text)[1..^1];
+        return written.Contains((byte)'\\') ? Encoding.UTF8.GetBytes(text.GetString()!) : written;
     }
 
     /// <summary>Returns a property that is a string; null for anything else.</summary>

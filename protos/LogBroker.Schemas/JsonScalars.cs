@@ -34,19 +34,19 @@ internal static class JsonScalars
     /// <summary>Reads a float or a double, and returns its bits.</summary>
     public static bool TryGetFloat(JsonElement value, bool isSingle, out ulong bits)
     {
-        string? text = value.ValueKind switch
+        double? read = value.ValueKind switch
         {
-            JsonValueKind.Number => value.GetRawText(),
-            JsonValueKind.String when value.GetString() is "NaN" or "Infinity" or "-Infinity" => value.GetString(),
+            JsonValueKind.Number => isSingle ? value.GetSingle() : value.GetDouble(),
+            JsonValueKind.String when value.GetString() is "NaN" or "Infinity" or "-Infinity" =>
+                double.Parse(value.GetString()!, CultureInfo.InvariantCulture),
             _ => null,
         };
         bits = 0;
-        if (text is null)
+        if (read is not { } number)
         {
             return false;
         }
 
-        double number = isSingle ? float.Parse(text, CultureInfo.InvariantCulture) : double.Parse(text, CultureInfo.InvariantCulture);
         bits = isSingle ? BitConverter.SingleToUInt32Bits((float)number) : BitConverter.DoubleToUInt64Bits(number);
         return double.IsFinite(number) || value.ValueKind == JsonValueKind.String;
     }

@@ -67,6 +67,8 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps, IR
         value);
 
     /// <summary>Orders the branches of a union, so that text is not taken for base64 and a double keeps its digits.</summary>
+    private static int[] PreferredOrder(AvroType[] branches) => [.. branches.Index().OrderBy(b => Preference(b.Item)).Select(b => b.Index)];
+
     private static int Preference(AvroType branch) => branch.Kind switch
     {
         AvroKind.Bytes or AvroKind.Fixed when branch.Logical != AvroLogicalType.Uuid => 3,
@@ -75,6 +77,30 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps, IR
         AvroKind.String or AvroKind.Map => 1,
         _ => 0,
     };
+
+    /// <summary>Puts each member at the position of its field; the last of a name wins. Returns the first name without a field.</summary>
+    private static string? Assign(JsonElement value, AvroType record, JsonElement[] given)
+    {
+        string? unknown = null;
+        int next = 0;
+        foreach (JsonProperty member in value.EnumerateObject())
+        {
+            bool isNext = next < given.Length && JsonMarshal.GetRawUtf8PropertyName(member).SequenceEqual(record.Fields[next].JsonName);
+            if (isNext || record.FieldIndexes.TryGetValue(member.Name, out next))
+            {
+                given[next++] = member.Value;
+            }
+            else
+            {
+                unknown ??= member.Name;
+            }
+        }
+
+        return unknown;
+    }
+
+    private static Mismatch NoSuchField(AvroType record, string name) =>
+        new Mismatch($"{record} has no such field; it has {MessageText.List(record.Fields.Select(f => f.Name))}").In(name);
 
     private Mismatch? Value(AvroType type, JsonElement value, int depth)
     {
@@ -117,7 +143,7 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps, IR
                 output.WriteWord(bits, type.Kind == AvroKind.Float ? sizeof(float) : sizeof(double));
                 return true;
             case AvroKind.String when isText:
-                WriteSized(Encoding.UTF8.GetBytes(value.GetString()!));
+                WriteSized(JsonInput.Utf8Of(value));
                 return true;
             case AvroKind.Enum when isText:
                 int symbol = Array.IndexOf(type.Symbols, value.GetString());
@@ -144,7 +170,7 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps, IR
         return type.Logical == AvroLogicalType.None ? JsonScalars.GetBase64(value) : AvroLogicalTypes.ParseBytes(type, value);
     }
 
-    private void WriteSized(byte[] bytes)
+    private void WriteSized(ReadOnlySpan<byte> bytes)
     {
         _stepsLeft -= bytes.Length / 16;
         output.WriteZigZag(bytes.Length);
@@ -160,8 +186,17 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps, IR
         }
 
         Mismatch? closest = null;
-        foreach ((int index, AvroType branch) in union.Branches.Index().OrderBy(b => _isInDefault ? 0 : Preference(b.Item)))
+        int[] preferred = union.PreferredBranches ??= PreferredOrder(union.Branches);
+        for (int attempt = 0; attempt < preferred.Length; attempt++)
         {
+            int index = _isInDefault ? attempt : preferred[attempt];
+            AvroType branch = union.Branches[index];
+            if ((branch.Kind == AvroKind.Null) != (value.ValueKind == JsonValueKind.Null))
+            {
+                Spend(1);
+                continue;
+            }
+
             if (Branch(index, branch, value, depth, start) is not { } mismatch)
             {
                 return null;
@@ -222,22 +257,22 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps, IR
 
     private Mismatch? Record(AvroType type, JsonElement value, int depth)
     {
-        Dictionary<string, JsonElement> given = JsonInput.Properties(value);
-        _stepsLeft -= given.Count;
-        foreach (AvroField field in type.Fields)
+        var given = new JsonElement[type.Fields.Length];
+        string? unknown = Assign(value, type, given);
+        _stepsLeft -= value.GetPropertyCount() + (given.Length / 16);
+        for (int i = 0; i < given.Length; i++)
         {
-            Mismatch? mismatch = given.Remove(field.Name, out JsonElement member)
-                ? Member(field.Type, member, depth, field.Name)
-                : Default(field, depth);
+            AvroField field = type.Fields[i];
+            Mismatch? mismatch = given[i].ValueKind == JsonValueKind.Undefined
+                ? Default(field, depth)
+                : Member(field.Type, given[i], depth, field.Name);
             if (mismatch is not null)
             {
                 return mismatch.In(field.Name);
             }
         }
 
-        return given.Count == 0 || _isInDefault
-            ? null
-            : new Mismatch($"{type} has no such field; it has {MessageText.List(type.Fields.Select(f => f.Name))}").In(given.Keys.First());
+        return unknown is null || _isInDefault ? null : NoSuchField(type, unknown);
     }
 
     private Mismatch? Default(AvroField field, int depth)
@@ -261,12 +296,15 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps, IR
             output.WriteZigZag(value.GetArrayLength());
         }
 
-        foreach ((int index, JsonElement item) in value.EnumerateArray().Index())
+        int index = 0;
+        foreach (JsonElement item in value.EnumerateArray())
         {
             if (ValueAt(_path is null ? null : AvroBranches.PathOf(_path, index), type.Element, item, depth) is { } mismatch)
             {
                 return mismatch.At(index);
             }
+
+            index++;
         }
 
         output.WriteZigZag(0);

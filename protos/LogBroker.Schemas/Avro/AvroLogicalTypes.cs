@@ -1,4 +1,3 @@
-using System.Numerics;
 using System.Text.Json;
 
 namespace LogBroker.Schemas;
@@ -85,12 +84,7 @@ internal static class AvroLogicalTypes
             return value.ValueKind == JsonValueKind.String && value.TryGetGuid(out Guid uuid) ? uuid.ToByteArray(bigEndian: true) : null;
         }
 
-        if (!DecimalText.TryParse(value.ToString(), type.Scale, out BigInteger unscaled))
-        {
-            return null;
-        }
-
-        if (DecimalText.Digits(unscaled) > type.Precision)
+        if (DecimalText.Unscaled(value, type.Precision, type.Scale) is not { } unscaled)
         {
             return null;
         }

@@ -36,6 +36,9 @@ internal sealed record AvroField(string Name, AvroType Type, JsonElement? Defaul
 {
     /// <summary>Its default, its documentation and its other keys, as they were written.</summary>
     public required KeyValuePair<string, JsonElement>[] Properties { get; init; }
+
+    /// <summary>Its name as JSON writes it.</summary>
+    public ReadOnlySpan<byte> JsonName => JsonKey.AsSpan()[1..^2];
 }
 
 /// <summary>A type in an Avro schema. Records may form cycles. Only <see cref="AvroParser"/> changes it.</summary>
@@ -58,6 +61,9 @@ internal sealed class AvroType(AvroKind kind)
 
     public AvroField[] Fields { get; set; } = [];
 
+    /// <summary>The position of each field. Only an encoder needs it, and only for fields that are not in their order.</summary>
+    public Dictionary<string, int> FieldIndexes => field ??= Fields.Index().ToDictionary(one => one.Item.Name, one => one.Index);
+
     public string[] Symbols { get; set; } = [];
 
     public byte[][] JsonSymbols { get; set; } = [];
@@ -70,6 +76,9 @@ internal sealed class AvroType(AvroKind kind)
     public AvroType Element { get; set; } = null!;
 
     public AvroType[] Branches { get; set; } = [];
+
+    /// <summary>The positions of the branches, in the order in which an encoder tries them.</summary>
+    public int[]? PreferredBranches { get; set; }
 
     public Dictionary<(bool IsNamed, string FullName), AvroType>? BranchesByName { get; set; }
 

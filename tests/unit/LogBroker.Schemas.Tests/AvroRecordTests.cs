@@ -66,6 +66,20 @@ public sealed class AvroRecordTests
     }
 
     [Theory]
+    [InlineData("{'a':'é','b':1.5}")]
+    [InlineData("{'b':15e-1,'a':'\\u00e9'}")]
+    [InlineData("{'\\u0061':'é','b':'1.50'}")]
+    [InlineData("{'a':7,'b':1.500,'a':'é'}")]
+    public void The_order_and_the_spelling_of_members_do_not_matter_and_the_last_of_a_name_wins(string json)
+    {
+        ParsedSchema schema = AvroOf("""
+            {'type':'record','name':'R','fields':[{'name':'a','type':'string'},
+            {'name':'b','type':{'type':'bytes','logicalType':'decimal','precision':2,'scale':1}}]}
+            """);
+        Assert.Equal([4, 0xc3, 0xa9, 2, 15], schema.Bytes(json));
+    }
+
+    [Theory]
     [InlineData("'id':9007199254740993", "'id':1.5", "id: expected a long, but got 1.5")]
     [InlineData("'id':9007199254740993,", "", "id: the field is missing and has no default")]
     [InlineData("'parent'", "'parnet'", "parnet: record shop.Order has no such field; it has id, city")]

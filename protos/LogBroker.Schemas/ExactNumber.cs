@@ -1,13 +1,12 @@
 using System.Globalization;
-using LogBroker.Schemas;
 
-namespace LogBroker.Export.Shredding;
+namespace LogBroker.Schemas;
 
 /// <summary>A number as JSON writes it: <c>Digits</c> × 10^<c>Exponent</c>, without trailing zeros. Nothing here allocates.</summary>
 /// <param name="Digits">The significant digits, with the sign.</param>
 /// <param name="DigitCount">How many they are.</param>
 /// <param name="Exponent">The power of ten.</param>
-internal readonly record struct ExactNumber(Int128 Digits, int DigitCount, long Exponent)
+public readonly record struct ExactNumber(Int128 Digits, int DigitCount, long Exponent)
 {
     private const int DigitsMax = DecodedType.UsualDigitsMax;
 
