@@ -72,7 +72,7 @@ public static class IsoTimeParser
     };
 
     private static long? Minutes(ReadOnlySpan<char> hourText, ReadOnlySpan<char> minuteText) =>
-        (Digits(hourText), Digits(minuteText)) is (< 24 and int hour, < 60 and int minute) ? (hour * 60) + minute : null;
+        Digits(hourText) is < 24 and int hour && Digits(minuteText) is < 60 and int minute ? (hour * 60) + minute : null;
 
     private static int? Fraction(ReadOnlySpan<char> places)
     {
