@@ -52,5 +52,16 @@ internal sealed class RecordOutput : IDisposable
         _buffer.ResetWrittenCount();
     }
 
+    /// <summary>The last flush. If it is also the first, the response gets a length, and needs no further write for its end.</summary>
+    public ValueTask EndAsync()
+    {
+        if (!_call.Context.Response.HasStarted)
+        {
+            _call.Context.Response.ContentLength = _buffer.WrittenCount;
+        }
+
+        return FlushAsync();
+    }
+
     public void Dispose() => _json.Dispose();
 }

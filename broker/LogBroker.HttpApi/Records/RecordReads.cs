@@ -9,6 +9,11 @@ internal static class RecordReads
 {
     private const int PrefetchBytes = 1024 * 1024;
 
+    /// <summary>A read with a limit up to this is short: it prefetches only <see cref="ShortPrefetchBytes"/>, or one batch.</summary>
+    private const int ShortRecordsMax = 100;
+
+    private const int ShortPrefetchBytes = 64 * 1024;
+
     /// <summary>The options of a request's reader, which prefetches little because the client may be slow.</summary>
     public static ReadOptions OptionsOf(HttpCall call) => new()
     {
@@ -39,10 +44,16 @@ internal static class RecordReads
 
         Position from = call.PositionOf("from") ?? Position.Start;
         Position until = call.PositionOf("until") ?? Position.End;
+        ReadOptions options = OptionsOf(call);
+        if (left <= ShortRecordsMax && !options.HasFilter)
+        {
+            options = options with { IsShort = true, PrefetchBytes = ShortPrefetchBytes, FetchMaxBytes = ShortPrefetchBytes };
+        }
+
         using var output = new RecordOutput(call, HttpResponses.JsonLines);
         bool awaitsRecords = false;
         await foreach (ReadEvent read in
-            call.Client.ReadEventsAsync([call.Topic], from, until, call.Partitions, OptionsOf(call), call.Cancellation))
+            call.Client.ReadEventsAsync([call.Topic], from, until, call.Partitions, options, call.Cancellation))
         {
             ThrowIfTruncated(read);
             if (read.Kind == ReadEventKind.Record)
@@ -63,7 +74,7 @@ internal static class RecordReads
             }
         }
 
-        await output.FlushAsync();
+        await output.EndAsync();
     }
 
     /// <summary>Linearizable unless the request says otherwise, so that a script reads what it has just written.</summary>
@@ -88,6 +99,6 @@ internal static class RecordReads
         await output.AddAsync(
             new ShownRecord(call.Topic, entry.Partition, entry.Offset, timestampMs) { Key = entry.Key, Value = entry.Value });
         output.Buffer.Write("\n"u8);
-        await output.FlushAsync();
+        await output.EndAsync();
     }
 }

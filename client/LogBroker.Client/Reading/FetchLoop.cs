@@ -2,13 +2,15 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>Fetches from one server until it has no partitions left: over a stream, or with long polls if there is a filter.</summary>
+/// <summary>
+/// Fetches from one server until it has no partitions left: over a stream, or with long polls if the read is short or has a filter.
+/// </summary>
 internal sealed class FetchLoop(Fetcher fetcher, FetchedPartHandler handler, string server, ServerCursors assigned)
 {
     /// <summary>Completes when the server has no partitions any more, or the reader was disposed of. Never fails.</summary>
     public async Task RunAsync()
     {
-        LongPoll? polls = fetcher.Options.HasFilter ? new LongPoll(fetcher, handler, server, assigned) : null;
+        LongPoll? polls = fetcher.Options.HasFilter || fetcher.Options.IsShort ? new LongPoll(fetcher, handler, server, assigned) : null;
         int rotation = 0;
         try
         {

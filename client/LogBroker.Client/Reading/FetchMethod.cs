@@ -80,6 +80,9 @@ internal static class FetchMethod
     public static readonly Method<StreamFetchRequest, List<FetchedPart>> StreamFetch =
         ConsumerMethods.StreamFetch.WithResponses(new PartsMarshaller());
 
+    public static Method<FetchRequest, List<FetchedPart>> Fetch =>
+        field ??= ConsumerMethods.Fetch.WithResponses(StreamFetch.ResponseMarshaller);
+
     public static Method<FilteredFetchRequest, List<FetchedPart>> FilteredFetch =>
         field ??= ConsumerMethods.FilteredFetch.WithResponses(StreamFetch.ResponseMarshaller);
 

@@ -4,7 +4,7 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Client;
 
-/// <summary>Fetches the records that match a filter, by unary long polls. Abandons a call that hangs.</summary>
+/// <summary>Fetches by unary long polls, which can apply a filter. Abandons a call that hangs.</summary>
 internal sealed class LongPoll(Fetcher fetcher, FetchedPartHandler handler, string server, ServerCursors assigned)
 {
     /// <summary>How long a reader that has caught up waits for a match before it learns of records that do not match.</summary>
@@ -59,6 +59,11 @@ internal sealed class LongPoll(Fetcher fetcher, FetchedPartHandler handler, stri
     {
         var channel = _calls.Channels.For(server, ChannelUse.Fetch);
         var options = new CallOptions(timeout: _options.FetchMaxWait + _calls.Options.RequestTimeout, cancellationToken: cancellation);
+        if (!_options.HasFilter)
+        {
+            return channel.Unary(FetchMethod.Fetch, RequestFor(cursors), options);
+        }
+
         bool isFollowing = Array.TrueForAll(cursors, static cursor => cursor is { IsCaughtUp: true, Until: long.MaxValue });
         var request = new FilteredFetchRequest
         {

@@ -77,6 +77,12 @@ public sealed record ReadOptions
     /// </summary>
     public IReadOnlyDictionary<TopicPartition, Position>? StartPositions { get; init; }
 
+    /// <summary>
+    /// True fetches by unary calls, for a read that is expected to end after its first response. Opening and cancelling a stream would cost
+    /// more than the records.
+    /// </summary>
+    internal bool IsShort { get; init; }
+
     internal bool HasFilter => !string.IsNullOrWhiteSpace(Filter);
 
     /// <summary>Throws <see cref="ArgumentException"/> for the first option that is out of its range.</summary>
