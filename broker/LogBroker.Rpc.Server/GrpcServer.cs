@@ -74,6 +74,11 @@ public sealed class GrpcServer : IAsyncDisposable
         BoundEndPoints = [.. _listenOptions.Select(static listen => listen.IPEndPoint!)];
     }
 
+    /// <summary>Returns a <see cref="GrpcChannelOptions.UnaryInvoker"/> for a client in this process.</summary>
+    /// <param name="connection">The feature that the calls get in place of those of a connection. The result owns it.</param>
+    public HttpMessageInvoker ConnectInProcess<TConnection>(TConnection connection)
+        where TConnection : IDisposable => new(new InProcessHandler<TConnection>(_application, connection));
+
     /// <summary>
     /// Refuses new connections and calls, and signals <c>Stopping</c> to running calls. Those still running after <paramref name="grace"/>
     /// are cancelled with UNAVAILABLE, and finally their connections are aborted. Returns at most about two seconds after the grace period.

@@ -122,7 +122,8 @@ internal static class ServerNode
         }
 
         Volatile.Write(ref advertised, options.AddressOf(options.Advertised, grpc.BoundEndPoints[0]));
-        http.ConsoleRouter.Open(advertised, grpc.BoundEndPoints[0], kafka.Advertised);
+        var inProcess = new InProcessNode(grpc, broker, facts.MessageBytesMaxOf);
+        http.ConsoleRouter.Open(new GrpcPort(advertised, grpc.BoundEndPoints[0], kafka.Advertised, inProcess));
         health.Serving(broker);
         LogReady(options, log, broker, ports, kafka, http, registry, peers, advertised);
         progress.Ready($"serving gRPC on {grpc.BoundEndPoints[0]}");

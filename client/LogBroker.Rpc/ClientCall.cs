@@ -67,6 +67,9 @@ internal abstract class ClientCall : IDisposable
     /// <summary>True when the trailers have another status than OK. Only after the body was read to its end.</summary>
     public bool HasFailureInTrailers => ResponseHead.StatusOf(_response!.TrailingHeaders) is { IsOk: false };
 
+    private HttpMessageInvoker Invoker =>
+        Method.Type == MethodType.Unary && Channel.Options.UnaryInvoker is { } inProcess ? inProcess : _connections.Invoker;
+
     public CallEnd RequireEnd() =>
         CurrentEnd ?? throw new InvalidOperationException("The call has not ended, or its end was not read yet.");
 
@@ -257,7 +260,7 @@ internal abstract class ClientCall : IDisposable
                     return;
                 }
             }
-            var response = await _connections.Invoker.SendAsync(request, _cancellation.Token).ConfigureAwait(false);
+            var response = await Invoker.SendAsync(request, _cancellation.Token).ConfigureAwait(false);
             lock (_lock)
             {
                 _response = response;

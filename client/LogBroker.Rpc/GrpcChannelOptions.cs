@@ -56,6 +56,12 @@ public sealed record GrpcChannelOptions
     /// <summary>Allows <see cref="Authorization"/> for an <c>http</c> address; default false.</summary>
     public bool AllowsPlaintextAuthorization { get; init; }
 
+    /// <summary>
+    /// Carries the unary calls in place of a connection, for a server in the same process. Streams still connect. The channel does not
+    /// dispose of it. Default: none.
+    /// </summary>
+    public HttpMessageInvoker? UnaryInvoker { get; init; }
+
     /// <summary>The clock of deadlines; default the system's.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 }

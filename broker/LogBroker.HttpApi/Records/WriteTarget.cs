@@ -36,11 +36,20 @@ internal sealed class WriteTarget(HttpCall call, SchemaEncoder? keys, SchemaEnco
         _ => null,
     };
 
-    /// <summary>A request must not notice that its producer is older than the topic, or than a partition that was added.</summary>
+    /// <summary>
+    /// A request must not notice that its producer is older than the topic, than a partition that was added, or than a new size limit. The
+    /// cached metadata is used only while this node's own agrees with it.
+    /// </summary>
     public async Task<TopicMetadata> RefreshAsync()
     {
-        TopicMetadata known = await call.Client.Metadata.RefreshAsync(call.Topic, call.Cancellation);
-        call.Api.Session.Producer.Core.FindTopic(call.Topic)?.ApplyMetadata(known);
+        string topic = call.Topic;
+        TopicMetadata known = await call.Client.Metadata.GetAsync(topic, call.Cancellation);
+        if (call.Api.Session.Node.FindTopic(topic) != new TopicShape(known.TopicId, known.Partitions.Count, known.MessageBytesMax))
+        {
+            known = await call.Client.Metadata.RefreshAsync(topic, call.Cancellation);
+        }
+
+        call.Api.Session.Producer.Core.FindTopic(topic)?.ApplyMetadata(known);
         return known;
     }
 

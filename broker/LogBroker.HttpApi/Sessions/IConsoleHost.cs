@@ -75,4 +75,16 @@ public sealed record NodeEndpoint(string Advertised, string Direct, bool UsesTls
 
     /// <summary>The <c>security.protocol</c> of that address.</summary>
     public string KafkaProtocol { get; init; } = "";
+
+    /// <summary>Opens a connection for unary calls inside the process, which the caller disposes of. Null if they use the port.</summary>
+    public Func<HttpMessageInvoker>? ConnectInProcess { get; init; }
+
+    /// <summary>
+    /// Returns what the node's metadata response would now say about a topic; null if it cannot tell. It checks no permission, so use it
+    /// only to validate a cached response.
+    /// </summary>
+    public Func<string, TopicShape?> FindTopic { get; init; } = static _ => null;
 }
+
+/// <summary>The parts of a topic's metadata that decide which records it accepts and where they go.</summary>
+public readonly record struct TopicShape(string TopicId, int PartitionCount, int MessageBytesMax);

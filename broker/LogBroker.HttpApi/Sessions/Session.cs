@@ -11,6 +11,7 @@ internal sealed class Session : IAsyncDisposable
 
     private readonly CancellationTokenSource _ended = new();
     private readonly IForwardedCaller? _forwarded;
+    private readonly HttpMessageInvoker? _inProcess;
     private readonly Lazy<Producer> _producer;
 
     /// <exception cref="LogBrokerException">The node is still starting.</exception>
@@ -20,10 +21,12 @@ internal sealed class Session : IAsyncDisposable
         Node = node;
         User = user;
         _forwarded = user.Forward();
+        _inProcess = node.ConnectInProcess?.Invoke();
         Client = new LogBrokerClient(new LogBrokerClientOptions
         {
             Servers = node.Advertised,
             Route = address => address == node.Advertised ? node.Direct : address,
+            OwnNode = _inProcess is null ? null : (node.Direct, _inProcess),
             Tls = node.UsesTls ? new TlsOptions { AuthorityFile = node.AuthorityFile } : null,
             Credentials = _forwarded is { } caller ? Credentials.Forwarded(() => caller.Authorization) : null,
             SaslPlaintext = !node.UsesTls,
@@ -71,6 +74,7 @@ internal sealed class Session : IAsyncDisposable
 
         await Client.DisposeAsync();
         await FastClient.DisposeAsync();
+        _inProcess?.Dispose();
         _forwarded?.Dispose();
     }
 }

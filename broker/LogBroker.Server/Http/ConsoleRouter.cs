@@ -1,8 +1,11 @@
 using System.Net;
+using LogBroker.Cluster;
 using LogBroker.Protocol;
+using LogBroker.Rpc.Server;
 using LogBroker.Server.Configuration;
 using LogBroker.Server.Security;
 using LogBroker.Server.Settings;
+using LogBroker.Storage;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
@@ -11,6 +14,16 @@ namespace LogBroker.Server.Http;
 
 /// <summary>The console or the record routes, without a reference to their assembly.</summary>
 internal sealed record LoadedRoutes(RequestDelegate Serve, Func<Task> Drain, IAsyncDisposable End);
+
+/// <summary>The gRPC port that the console and the record routes call.</summary>
+/// <param name="Advertised">The advertised address.</param>
+/// <param name="Bound">Where it listens.</param>
+/// <param name="Kafka">The advertised address for Kafka clients, or "".</param>
+/// <param name="InProcess">Null makes all calls use the port.</param>
+internal sealed record GrpcPort(string Advertised, IPEndPoint Bound, string Kafka, InProcessNode? InProcess);
+
+/// <summary>The parts of the node of a <see cref="GrpcPort"/> that the record routes reach without a socket.</summary>
+internal sealed record InProcessNode(GrpcServer Server, IBroker Broker, Func<TopicConfig, int> MessageBytesMaxOf);
 
 /// <summary>
 /// Routes requests to the web console and to the record routes under /v1, and rejects cross-site ones. It references no type of their
@@ -27,7 +40,7 @@ internal sealed class ConsoleRouter(BrokerOptions options, Authenticator auth, I
     private LoadedRoutes? _console;
     private LoadedRoutes? _records;
     private bool _isDraining;
-    private volatile Tuple<string, IPEndPoint, string>? _grpc;
+    private volatile GrpcPort? _grpc;
 
     /// <summary>What the plain list of pages shows of these routes.</summary>
     public IEnumerable<string> ListedPages => _servesRecords ? [RecordsRoot + "openapi.json"] : [];
@@ -59,10 +72,7 @@ internal sealed class ConsoleRouter(BrokerOptions options, Authenticator auth, I
     }
 
     /// <summary>Called once the node serves gRPC.</summary>
-    /// <param name="advertised">The advertised address.</param>
-    /// <param name="bound">Where it listens.</param>
-    /// <param name="kafka">The advertised address for Kafka clients, or "".</param>
-    public void Open(string advertised, IPEndPoint bound, string kafka) => _grpc = Tuple.Create(advertised, bound, kafka);
+    public void Open(GrpcPort grpc) => _grpc = grpc;
 
     /// <summary>True for everything below /v1 and /console, and for / when a browser requests it.</summary>
     public bool Handles(IHttpRequestFeature request) => IsForRecords(request) || (_isEnabled && IsForConsole(request));

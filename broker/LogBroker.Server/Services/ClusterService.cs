@@ -13,6 +13,7 @@ using LogBroker.Server.Listeners;
 using LogBroker.Server.Process;
 using LogBroker.Server.Security;
 using LogBroker.Server.Settings;
+using LogBroker.Storage;
 
 namespace LogBroker.Server.Services;
 
@@ -80,7 +81,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         {
             Name = topic.Name,
             TopicId = topic.Id.ToString(),
-            MessageBytesMax = (int)Math.Min(topic.Config.AppendBytesMax, facts.BatchBytesMax),
+            MessageBytesMax = facts.MessageBytesMaxOf(topic.Config),
             OriginIds = { topic.Config.MirrorOrigins.Split(',', StringSplitOptions.RemoveEmptyEntries) },
         };
         TopicInfo? info = broker.Topics.Find(topic.Id);
@@ -299,4 +300,7 @@ internal sealed record LocalNodeInfo(EffectiveConfig Config, Func<string> Advert
 
     /// <summary>The largest batch that fits in a request. A larger one would end its stream and fail all batches in flight.</summary>
     public long BatchBytesMax => Config.Number(ConfigTable.MaxRequestBytes) - (64 * 1024);
+
+    /// <summary>The largest batch that this node accepts for a topic.</summary>
+    public int MessageBytesMaxOf(TopicConfig topic) => (int)Math.Min(topic.AppendBytesMax, BatchBytesMax);
 }

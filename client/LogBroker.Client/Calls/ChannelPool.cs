@@ -31,11 +31,13 @@ internal sealed class ChannelPool : IDisposable
     private readonly GrpcChannelOptions _options;
     private readonly GrpcChannelOptions _fetchOptions;
     private readonly Func<string, string> _route;
+    private readonly (string Address, HttpMessageInvoker Invoker)? _ownNode;
     private readonly bool _allowsDirect;
 
     public ChannelPool(LogBrokerClientOptions options, ILogger log)
     {
         _route = options.Route;
+        _ownNode = options.OwnNode;
         _allowsDirect = options.DirectConnections;
         ClientTlsFiles? tls = options.Tls is null ? null : new ClientTlsFiles(options.Tls);
         _options = new GrpcChannelOptions
@@ -52,12 +54,8 @@ internal sealed class ChannelPool : IDisposable
         _fetchOptions = _options with { StreamWindowBytes = FetchWindowBytes };
     }
 
-    public GrpcChannel For(string address, ChannelUse use) =>
-        _channels.GetOrAdd(
-            (_route(address), use),
-            static (key, options) => new Lazy<GrpcChannel>(
-                () => GrpcChannel.ForAddress((options.Tls is null ? "http://" : "https://") + key.Address, options)),
-            use == ChannelUse.Fetch ? _fetchOptions : _options).Value;
+    public GrpcChannel For(string address, ChannelUse use) => _channels.GetOrAdd(
+        (_route(address), use), static (key, pool) => new Lazy<GrpcChannel>(() => pool.Create(key.Address, key.Use)), this).Value;
 
     /// <summary>
     /// Makes later calls to an address use new connections. An old one may be dead without notice, or lead through a load balancer to a
@@ -81,5 +79,16 @@ internal sealed class ChannelPool : IDisposable
         {
             channel.Value.Dispose();
         }
+    }
+
+    private GrpcChannel Create(string address, ChannelUse use)
+    {
+        GrpcChannelOptions options = use == ChannelUse.Fetch ? _fetchOptions : _options;
+        if (_ownNode is { } own && own.Address == address)
+        {
+            options = options with { UnaryInvoker = own.Invoker };
+        }
+
+        return GrpcChannel.ForAddress((options.Tls is null ? "http://" : "https://") + address, options);
     }
 }

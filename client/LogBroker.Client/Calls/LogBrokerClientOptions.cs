@@ -74,6 +74,9 @@ public sealed record LogBrokerClientOptions
     /// <summary>Maps an advertised address to the one to dial. A broker in a container may not reach its own advertised address.</summary>
     internal Func<string, string> Route { get; init; } = static address => address;
 
+    /// <summary>For a client inside a node: that node's address after <see cref="Route"/>, and what carries its unary calls.</summary>
+    internal (string Address, HttpMessageInvoker Invoker)? OwnNode { get; init; }
+
     /// <summary>
     /// Returns the look-up of a server's name that has outlasted an attempt to connect, or null. While there is one, a call may
     /// outlast <see cref="ConnectTimeout"/>. The command line sets this, because its timeouts are shorter than a slow look-up.

@@ -150,6 +150,99 @@ public sealed class HttpRecordTests(ServerFixture fixture) : HttpScenario(fixtur
     }
 
     [Fact]
+    public async Task A_partition_that_was_just_added_is_written_and_read_at_once()
+    {
+        string topic = await TopicAsync();
+        for (int added = 1; added <= 3; added++)
+        {
+            await Http.WriteAsync(topic, "old", "?partition=0");
+            await Client.Topics.AddPartitionsAsync(topic, added + 1);
+
+            await Http.WriteAsync(topic, "new", $"?partition={added}");
+            Assert.Equal("new", (await Http.GetAsync($"topics/{topic}/records?partition={added}&limit=1")).Values);
+        }
+    }
+
+    [Fact]
+    public async Task A_key_is_placed_by_the_partitions_that_the_topic_has_now()
+    {
+        string topic = await TopicAsync();
+        string twin = await TopicAsync(partitions: 7);
+        async Task<string> PlaceAsync(string name) => string.Join(' ', (await Http.PostAsync(
+                $"topics/{name}/records", """{"key":"a","value":1}{"key":"b","value":1}{"key":"c","value":1}"""))
+            .Ok().Json.GetProperty("records").EnumerateArray().Select(record => record.GetProperty("partition")));
+        Assert.Equal("0 0 0", await PlaceAsync(topic));
+        string ofSeven = await PlaceAsync(twin);
+        Assert.NotEqual("0 0 0", ofSeven);
+
+        await Client.Topics.AddPartitionsAsync(topic, 7);
+        Assert.Equal(ofSeven, await PlaceAsync(topic));
+
+        await Client.Topics.DeleteAsync(topic);
+        await Client.Topics.CreateAsync(topic, spec => spec.Partitions = 1);
+        Assert.Equal("0 0 0", await PlaceAsync(topic));
+
+        await Client.Topics.DeleteAsync(topic);
+        await Client.Topics.CreateAsync(topic, spec => spec.Partitions = 1);
+        await Http.WriteAsync(topic, "new");
+        Assert.Equal("new", (await Http.GetAsync($"topics/{topic}/records")).Values);
+
+        await Client.Topics.DeleteAsync(topic);
+        (await Http.PostAsync($"topics/{topic}/records/raw", "v")).Fails(404, "does not exist");
+    }
+
+    [Fact]
+    public async Task A_size_limit_that_was_just_raised_applies_at_once()
+    {
+        string topic = await TopicAsync(1, "max.message.bytes=2000");
+        string large = new('x', 5_000);
+        await Http.WriteAsync(topic, "small");
+        Assert.Equal("none", (await Http.PostAsync($"topics/{topic}/records/raw", large))["written"]);
+
+        await Client.Topics.UpdateAsync(topic, new Dictionary<string, string> { ["max.message.bytes"] = "10000" });
+        (await Http.PostAsync($"topics/{topic}/records/raw", large)).Ok();
+    }
+
+    [Fact]
+    public async Task A_key_reflects_each_acknowledged_write_and_only_a_read_by_key_builds_a_table()
+    {
+        string topic = await TopicAsync(1, "cleanup.policy=compact");
+        string unread = await TopicAsync(1, "cleanup.policy=compact");
+        (await Http.PostAsync($"topics/{unread}/records/raw?key=k", "v")).Ok();
+        Assert.Equal("v", (await Http.GetAsync($"topics/{unread}/records?limit=1")).Values);
+        await using var producer = Client.CreateProducer<string, string>(topic);
+        for (int i = 0; i < 50; i++)
+        {
+            await producer.ProduceAsync("k", $"{i}");
+            Assert.Equal($"{i}", (await Http.GetAsync($"tables/{topic}?key=k")).Values);
+        }
+
+        string tables = "";
+        await Wait.UntilAsync(async () =>
+        {
+            string[] metrics = (await Http.GetAsync("/metrics")).Body.Split('\n');
+            tables = string.Concat(metrics.Where(line => line.StartsWith("logbroker_table_entries", StringComparison.Ordinal)));
+            return tables.Contains(topic, StringComparison.Ordinal);
+        });
+        Assert.DoesNotContain(unread, tables);
+    }
+
+    [Fact]
+    public async Task A_small_limit_is_reached_across_fetches_and_partitions()
+    {
+        string topic = await TopicAsync(partitions: 2);
+        for (int i = 0; i < 6; i++)
+        {
+            await Http.WriteAsync(topic, new string('x', 100_000), $"?partition={i % 2}");
+        }
+
+        Assert.Equal(5, (await Http.GetAsync($"topics/{topic}/records?limit=5")).Ok().Lines.Length);
+        JsonElement[] all = (await Http.GetAsync($"topics/{topic}/records?limit=7")).Ok().Lines;
+        Assert.Equal(
+            ["0/0", "0/1", "0/2", "1/0", "1/1", "1/2"], all.Select(r => $"{r.GetProperty("partition")}/{r.GetProperty("offset")}").Order());
+    }
+
+    [Fact]
     public async Task Only_committed_records_are_read()
     {
         string topic = await TopicAsync();
@@ -168,6 +261,7 @@ public sealed class HttpRecordTests(ServerFixture fixture) : HttpScenario(fixtur
 
         Assert.Equal("committed", await events.ValuesAsync(1));
         Assert.Equal("committed", (await Http.GetAsync($"topics/{topic}/records")).Values);
+        Assert.Equal("committed", (await Http.GetAsync($"topics/{topic}/records?limit=2")).Values);
     }
 
     [Fact]

@@ -28,7 +28,7 @@ internal sealed class SiteHttp : IAsyncDisposable
         var http = new SiteHttp();
         await http._server.StartAsync();
         string grpc = site.Server.Nodes.First(node => node.IsRunning).Server;
-        http._server.ConsoleRouter.Open(grpc, IPEndPoint.Parse(grpc), "");
+        http._server.ConsoleRouter.Open(new GrpcPort(grpc, IPEndPoint.Parse(grpc), Kafka: "", InProcess: null));
         http._client.BaseAddress = new Uri($"http://{http._server.BoundEndPoints[0]}/v1/");
         return http;
     }

@@ -30,7 +30,9 @@ public sealed class HttpSecurityTests(SecuredServer secured)
         written.Fails(403, $"User:{user} is not authorised: no permission to Write");
         Assert.Equal("none", written["written"]);
         (await http.PostAsync("topics/http-secret/records/lines?keyField=k", """{"k":1}""")).Fails(403, "no permission to Write");
-        foreach (string path in (string[])["topics/http-secret/records", "topics/http-secret/events", "tables/http-secret?key=k"])
+        string[] reads =
+            ["topics/http-secret/records", "topics/http-secret/records?limit=1", "topics/http-secret/events", "tables/http-secret?key=k"];
+        foreach (string path in reads)
         {
             (await http.GetAsync(path)).Fails(403, "no permission to Read");
         }
@@ -92,6 +94,30 @@ public sealed class HttpSecurityTests(SecuredServer secured)
         Assert.False(writes.IsCompleted);
         await secured.Admin.Access.DeleteQuotaAsync(new(user), QuotaKeys.ProducerByteRate);
         await writes;
+    }
+
+    [Theory]
+    [InlineData("http-greedy-key", "tables/http-greedy-key?key=k")]
+    [InlineData("http-greedy-record", "topics/http-greedy-record/records?limit=1")]
+    public async Task A_read_waits_for_the_quota_of_its_user(string user, string path)
+    {
+        await secured.Admin.Topics.EnsureAsync(user, spec => spec.Config["cleanup.policy"] = "compact");
+        await secured.UserAsync(user);
+        await secured.Admin.Access.SetQuotaAsync(new(user), QuotaKeys.ConsumerByteRate, 10);
+        using HttpCaller http = Caller().With("Authorization", SecuredServer.Basic(user));
+        using var admin = new HttpCaller(secured.Server.HttpAddress, secured.Tls(secured.Authority.Issue("admin")));
+        async Task<string?> ThrottledAsync() => (await admin.GetAsync("/metrics")).Body.Split('\n').FirstOrDefault(
+            line => line.StartsWith("logbroker_throttle_seconds_total{quota=\"consumer_byte_rate\"}", StringComparison.Ordinal));
+        (await http.PostAsync($"topics/{user}/records/raw?key=k", new string('x', 10_000))).Ok();
+        (await http.GetAsync(path)).Ok();
+        string? before = await ThrottledAsync();
+
+        Task<HttpResult> second = http.GetAsync(path);
+        await Wait.UntilAsync(async () => await ThrottledAsync() != before);
+        (await admin.GetAsync(path)).Ok();
+        Assert.False(second.IsCompleted);
+        await secured.Admin.Access.DeleteQuotaAsync(new(user), QuotaKeys.ConsumerByteRate);
+        (await second).Ok();
     }
 
     [Fact]
