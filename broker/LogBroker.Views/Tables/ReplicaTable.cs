@@ -99,7 +99,7 @@ internal sealed class ReplicaTable(PartitionReplica replica, TableHost host) : I
 
     public void BeforeTruncate(Offset end)
     {
-        _suspended = ViewIfUsed is { } view && (view.Applied < Offset.Zero || view.Applied > end) ? view : null;
+        _suspended = ViewIfUsed is { } view && view.MayHoldRecordsFrom(end) ? view : null;
         _suspended?.Suspend();
     }
 

@@ -30,13 +30,13 @@ internal static class TableKeys
     public static PartitionId PartitionOf(ReadOnlySpan<byte> checkpointKey) => new(
         new TopicId(new Guid(checkpointKey.Slice(1, 16), bigEndian: true)), BinaryPrimitives.ReadInt32BigEndian(checkpointKey[17..]));
 
-    public static byte[] EntryValue(long offset, long timestampMs, ReadOnlySpan<byte> value)
+    public static int EntryValueBytes(int recordValueBytes) => EntryHeadBytes + recordValueBytes;
+
+    public static void WriteEntryValue(Span<byte> bytes, long offset, long timestampMs, ReadOnlySpan<byte> value)
     {
-        var bytes = new byte[EntryHeadBytes + value.Length];
         BinaryPrimitives.WriteInt64BigEndian(bytes, offset);
-        BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(8), timestampMs);
-        value.CopyTo(bytes.AsSpan(EntryHeadBytes));
-        return bytes;
+        BinaryPrimitives.WriteInt64BigEndian(bytes[8..], timestampMs);
+        value.CopyTo(bytes[EntryHeadBytes..]);
     }
 
     public static TableRecord RecordOf(ReadOnlyMemory<byte> key, byte[] entryValue) => new(

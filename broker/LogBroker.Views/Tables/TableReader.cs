@@ -41,7 +41,26 @@ internal sealed class TableReader(TableHost host, ChangeLock changes, ClusterVie
             return ValueTask.FromResult<Result<TablePage>>(error);
         }
 
-        return ScanOnceCaughtUp(replica, query, cancellation);
+        ValueTask<Result<TablePage>> page = ScanOnceCaughtUp(replica, query, cancellation);
+        if (query.After is null)
+        {
+            BuildNextView(query.Partition);
+        }
+
+        return page;
+    }
+
+    /// <summary>Clients scan one partition after another, so the next that this node leads is built while they read this one.</summary>
+    private void BuildNextView(TopicPartition scanned)
+    {
+        PartitionReplica? next = cluster.Hosted.Find(scanned.Topic)?.Partitions
+            .Skip(scanned.Partition + 1)
+            .Select(partition => partition.Replica)
+            .FirstOrDefault(replica => replica is { View.Serves: true });
+        if (next is not null)
+        {
+            _ = ReplicaTable.Of(next).View;
+        }
     }
 
     private BrokerError? Find(TableQuery query, out PartitionReplica replica)

@@ -5,7 +5,7 @@ namespace LogBroker.Views;
 
 /// <summary>
 /// Sweeps the store: removes entries that have expired or are before the log start. A pass starts when the log start has moved or a TTL is
-/// set, scans one page between log slices, and then pauses for twenty times its duration. A longer TTL revives records that are still in
+/// set, scans one page between log steps, and then pauses for twenty times its duration. A longer TTL revives records that are still in
 /// the log, so the checkpoint stores the timestamp swept up to, and the view is rebuilt if the TTL reaches back before it.
 /// </summary>
 internal sealed partial class TableView

@@ -18,11 +18,11 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
     private const int ScanBytesMax = 256 * 1024;
     private const int ScanEntriesMax = 1_000;
 
-    private readonly TableFold _fold = new();
     private readonly List<(Offset At, TaskCompletionSource<bool> Reached)> _waiters = [];
     private Epoch _epoch;
     private bool _isLoaded;
     private long _applied = -1;
+    private long _readingUpTo = -1;
     private long _entries;
     private long _behindSinceMs;
     private Offset _tombstonesDropped = Offset.Zero; // no tombstone before this offset was missed
@@ -81,6 +81,10 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
             host.Start(Run);
         }
     }
+
+    /// <summary>True if the view has records from this offset on, is reading them, or is not loaded yet. Any thread.</summary>
+    public bool MayHoldRecordsFrom(Offset offset) =>
+        Applied < Offset.Zero || Applied > offset || Volatile.Read(ref _readingUpTo) > offset.Value;
 
     /// <summary>Stops serving reads because the log is about to be reset; they resume once the view is reset too. Any thread.</summary>
     public void Suspend() => _isSuspended = true;
@@ -193,7 +197,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
             }
 
             Load(store);
-            bool hasMore = ApplySlice(store, out string? error);
+            bool hasMore = ApplyLog(store, out string? error);
             SetError(error);
             return Sweep(store) || hasMore;
         }
@@ -305,8 +309,8 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
         return isMissed;
     }
 
-    /// <summary>Applies one slice of the log; true when there is more.</summary>
-    private bool ApplySlice(ITableStore store, out string? error)
+    /// <summary>Applies as much of the log as one fold holds; true when there is more.</summary>
+    private bool ApplyLog(ITableStore store, out string? error)
     {
         error = null;
         long startedMs = replica.Self.MonotonicMs;
@@ -322,35 +326,26 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
 
         StableLog stable = replica.Context.Stable;
         Offset end = stable.LastStableOffset(bounds);
+        Volatile.Write(ref _readingUpTo, end.Value);
         if (applied >= end)
         {
             CompleteWaiters();
             return false;
         }
 
-        Result<int> bytes = LogReplayer.Step(replica.Log, applied, end, (batches, _, next) =>
+        var fold = new TableFold(replica.Id);
+        Result<int> bytes = ReadInto(fold, applied, end, stable);
+        if (_isSuspended || _mustRebuild)
         {
-            if (HasJustMissedADeletion(applied))
-            {
-                lock (_waiters)
-                {
-                    _mustRebuild = true;
-                    _isReady = false;
-                }
+            // The fold may lack a tombstone, or mix records from before and after a truncation.
+            return _mustRebuild;
+        }
 
-                return null;
-            }
+        if (fold.End is { } position)
+        {
+            Apply(store, fold, position);
+        }
 
-            try
-            {
-                Apply(store, batches, next, stable);
-                return null;
-            }
-            finally
-            {
-                _fold.Clear();
-            }
-        });
         if (Applied >= end)
         {
             // It has all that was committed when this step began, though a busy log has more by now.
@@ -366,23 +361,48 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
         return bytes.IsOk && (bytes.Value > 0 || replica.Log.Bounds.LogStart > applied);
     }
 
-    private void Apply(ITableStore store, ReadOnlyMemory<byte> batches, Offset next, StableLog stable)
+    /// <summary>Folds slices until the end, a full fold or an error. Returns the result of the last read.</summary>
+    private Result<int> ReadInto(TableFold fold, Offset applied, Offset end, StableLog stable)
     {
-        _fold.Fold(batches, stable.Aborted);
-        if (_fold.Unreadable > 0)
+        Result<int> bytes;
+        do
         {
-            TableLog.TableSkipped(replica.Self.Log, replica.Name.ToString(), _fold.Unreadable, next.Value);
+            bytes = LogReplayer.Step(replica.Log, fold.End?.Offset ?? applied, end, (batches, _, next) =>
+            {
+                fold.Add(batches, next, stable.Aborted);
+                return null;
+            });
+        }
+        while (bytes.IsOk && bytes.Value > 0 && fold.End?.Offset < end && !fold.IsFull);
+
+        if (HasJustMissedADeletion(applied))
+        {
+            lock (_waiters)
+            {
+                _mustRebuild = true;
+                _isReady = false;
+            }
+        }
+
+        return bytes;
+    }
+
+    /// <summary>Writes a fold and its position in one batch.</summary>
+    private void Apply(ITableStore store, TableFold fold, LogPosition position)
+    {
+        if (fold.Unreadable > 0)
+        {
+            TableLog.TableSkipped(replica.Self.Log, replica.Name.ToString(), fold.Unreadable, position.Offset.Value);
         }
 
         var changes = new StateBatch();
         long entries = _entries;
-        foreach ((ReadOnlyMemory<byte> key, LogRecord record) in _fold.Newest)
+        foreach ((byte[] key, byte[]? value) in fold.Entries())
         {
-            byte[] entryKey = TableKeys.Entry(replica.Id, key.Span);
-            bool exists = store.Has(entryKey);
-            if (record.Value is { } value)
+            bool exists = store.Has(key);
+            if (value is not null)
             {
-                changes.Put(entryKey, TableKeys.EntryValue(record.Offset.Value, record.TimestampMs, value.Span));
+                changes.Put(key, value);
                 if (!exists)
                 {
                     entries++;
@@ -390,16 +410,16 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
             }
             else if (exists)
             {
-                changes.Delete(entryKey);
+                changes.Delete(key);
                 entries--;
             }
         }
 
-        PutCheckpoint(changes, new LogPosition(_fold.LastEpoch, next), entries, _clearedBelowMs);
+        PutCheckpoint(changes, position, entries, _clearedBelowMs);
         store.Write(changes);
-        _epoch = _fold.LastEpoch;
+        _epoch = position.Epoch;
         Volatile.Write(ref _entries, entries);
-        Volatile.Write(ref _applied, next.Value);
+        Volatile.Write(ref _applied, position.Offset.Value);
     }
 
     private void PutCheckpoint(StateBatch changes, LogPosition applied, long entries, long clearedBelowMs) =>

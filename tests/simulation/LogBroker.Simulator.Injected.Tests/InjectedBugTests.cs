@@ -36,7 +36,7 @@ public sealed class InjectedBugTests
         { 101, "groups", 3, 10 },
         { 102, "groups", 1, 20 },
         { 103, "groups", 1, 10 },
-        { 104, "tables", 48, 174 },
+        { 104, "tables", 67, 174 },
         { 105, "tables", 3, 516 },
         { 106, "tables", 1, 20 },
         { 107, "tables", 3, 10 },

@@ -451,7 +451,7 @@ public sealed class TableTests
 
     internal static TableView View(TestBroker broker) => ReplicaTable.Of(ReplicaOf(broker)).View;
 
-    private static PartitionReplica ReplicaOf(TestBroker broker)
+    internal static PartitionReplica ReplicaOf(TestBroker broker)
     {
         Assert.Null(broker.Broker.Hosted.Find(Table, out HostedPartition partition));
         return partition.Replica!;
