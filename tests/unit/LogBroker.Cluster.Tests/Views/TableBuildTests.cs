@@ -1,5 +1,4 @@
 using LogBroker.Protocol;
-using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
