@@ -76,9 +76,9 @@ internal sealed class TopicExportCommand
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            report.Finish();
+            bool isWhole = report.Finish() == ExitCode.Ok && !context.HasMissedRecords;
             context.Info("stopped; the same command goes on where the files end");
-            return ExitCode.Interrupted;
+            return isWhole ? ExitCode.Interrupted : ExitCode.Partial;
         }
         catch (ExportException e)
         {

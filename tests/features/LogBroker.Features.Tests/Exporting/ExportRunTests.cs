@@ -164,6 +164,21 @@ public sealed class ExportRunTests(DecodingBroker broker) : IClassFixture<Decodi
         Assert.Equal(Enumerable.Range(0, 101).Select(n => (long)n), _files.Offsets);
     }
 
+    [Fact]
+    public async Task Ctrl_C_does_not_hide_a_gap_from_the_exit_code()
+    {
+        await CreateAsync(records: 0);
+        await ExportAsync();
+        await ProduceAsync(2);
+        await TrimAsync(1);
+        using var interrupt = new CancellationTokenSource();
+        Task<CliRun> run = FollowAsync("1h", interrupt.Token, "--allow-gaps");
+        await Wait.UntilAsync(() => _files.Files.Length == 1 || run.IsCompleted);
+        await interrupt.CancelAsync();
+
+        Assert.Equal(8, (await run).ExitCode);
+    }
+
     [Theory]
     [InlineData(" --file-size 1", 2, "--file-size: '1' is not a size from 1KiB to 512MiB")]
     [InlineData(" --file-age 1m", 2, "--file-age needs --follow")]
@@ -191,7 +206,7 @@ public sealed class ExportRunTests(DecodingBroker broker) : IClassFixture<Decodi
     private Task<CliRun> ExportAsync(string options = "", int exitCode = 0) =>
         broker.RunAsync($"topic export {_topic} {_files.Path}{options}", exitCode: exitCode);
 
-    private Task<CliRun> FollowAsync(string age, CancellationToken interrupted) => CliRun.With(
-        ["topic", "export", _topic, _files.Path, "--follow", "--file-size", "1KiB", "--file-age", age, "-s", broker.Server.Servers],
+    private Task<CliRun> FollowAsync(string age, CancellationToken interrupted, params string[] more) => CliRun.With(
+        ["topic", "export", _topic, _files.Path, "-F", "--file-size", "1KiB", "--file-age", age, "-s", broker.Server.Servers, .. more],
         interrupted: interrupted);
 }
