@@ -152,6 +152,10 @@ public sealed record Scenario
     /// </summary>
     public TimeSpan BrokerWarmup { get; init; }
 
+    /// <summary>True also loads the broker at full speed after that, until its rate stops rising.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasBulkWarmup { get; init; }
+
     /// <summary>The maximum bytes written per run, warm-up included, so that no system meets the kernel's dirty throttling.</summary>
     public long BytesWrittenMax { get; init; } = 3_000_000_000;
 

@@ -67,6 +67,13 @@ internal static class Circumstances
         let medians = string.Join(", ", run.WarmupMedians!.Select(microseconds => Quantity.Digits(microseconds / 1_000)))
         select (Contender.TitleOf(run.System), setup.Title, medians)).Distinct();
 
+    /// <summary>How much each broker wrote in each of its warm-ups at full speed, and how its rate changed.</summary>
+    public static IEnumerable<(string System, string Setup, string Written, string Rates)> BulkWarmups(ResultFile file) => (
+        from run in file.Runs
+        where run.BulkWarmup is not null
+        let rates = string.Join(", ", run.BulkWarmup!.MegabytesPerSecond)
+        select (WarmedSystem(run), WarmedSetup(file, run), Quantity.Text(run.BulkWarmup!.Bytes, Unit.Bytes), rates)).Distinct();
+
     /// <summary>What tells scenarios with the same title apart.</summary>
     public static string Setup(Scenario scenario) =>
         $"{new BrokerSetup(scenario).Title}, {Promise.WordsOf(scenario.Class, scenario.SkipsVerification)}";
@@ -103,6 +110,13 @@ internal static class Circumstances
                 + "run for minutes may do much better.";
         }
 
+        IEnumerable<string> stillRising = file.Runs.Where(run => run.BulkWarmup is { HasStoppedRising: false })
+            .Select(run => $"{WarmedSystem(run)} ({WarmedSetup(file, run)})");
+        foreach (string broker in stillRising.Distinct())
+        {
+            yield return $"The warm-up of {broker} reached its time limit, so its rate may still have been rising.";
+        }
+
         if (Disturbed(file) is [_, ..] disturbed)
         {
             yield return $"The machine was disturbed in runs of these workloads, with a p99 of fsync over {DisturbedFactor} times its "
@@ -131,6 +145,15 @@ internal static class Circumstances
         scenario is { IsSameClient: true, Kind: LoadKind.FixedRate, BackfillPartitions: 0 }
             ? Cell.RowOf(runs, scenario, Figures.EndToEndP50).Where(cell => cell.Contender.HasDefaults)
             : [];
+
+    private static string WarmedSystem(RunResult run) =>
+        run.SkipsVerification ? Contender.Of(run).SystemTitle : Contender.TitleOf(run.System);
+
+    private static string WarmedSetup(ResultFile file, RunResult run)
+    {
+        Scenario scenario = file.Scenarios.First(s => s.Name == run.Scenario);
+        return new BrokerSetup(scenario).Title + (scenario.HasTls ? ", TLS" : "");
+    }
 
     private static IEnumerable<string> Overloaded(RunSet runs) =>
         from scenario in runs.File.Scenarios

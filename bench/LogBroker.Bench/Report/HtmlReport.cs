@@ -73,6 +73,12 @@ internal sealed class HtmlReport
             AppendTable(["system", "setup", Circumstances.WarmupHeading], warmups);
         }
 
+        string[][] bulk = [.. Circumstances.BulkWarmups(_runs.File).Select(w => (string[])[w.System, w.Setup, w.Written, w.Rates])];
+        if (bulk.Length > 0)
+        {
+            AppendTable(["system", "setup", "written in the warm-up at full speed", "rate of each run, MB/s"], bulk);
+        }
+
         _html.Append($"<p class=\"small\">Run with <code>{Escape(Circumstances.Command(_runs.File))}</code></p>\n</main>\n</html>\n");
         return _html.ToString();
     }

@@ -33,6 +33,9 @@ public sealed record RunResult
     /// <summary>The median latency, in microseconds, of each window that warmed the broker up. Null if the run started its own.</summary>
     public IReadOnlyList<double>? WarmupMedians { get; init; }
 
+    /// <summary>The broker's warm-up at full speed, in a run with TLS that with TLS. Null if it had none.</summary>
+    public BulkWarmupResult? BulkWarmup { get; init; }
+
     public bool IsWarm => WarmupMedians is { Count: > 0 };
 
     public bool IsOverloaded => Load?.Overload is not null;
@@ -52,6 +55,12 @@ public sealed record RunResult
     /// <summary>Key figures of the configuration, one line.</summary>
     public string? Configuration { get; init; }
 }
+
+/// <summary>How much a broker wrote in its warm-up at full speed.</summary>
+/// <param name="Bytes">Of values, in all its runs.</param>
+/// <param name="MegabytesPerSecond">The rate of each run.</param>
+/// <param name="HasStoppedRising">False if the time limit ended the warm-up.</param>
+public sealed record BulkWarmupResult(long Bytes, IReadOnlyList<long> MegabytesPerSecond, bool HasStoppedRising);
 
 /// <summary>What the broker's processes used while the load ran (warm-up included: shares are per byte of the same span).</summary>
 public sealed record BrokerUsage

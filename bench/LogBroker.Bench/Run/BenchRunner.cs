@@ -61,10 +61,11 @@ internal sealed class BenchRunner(
         FsyncProbeResult before = _lastFsyncs.GetValueOrDefault(disk) ?? await instruments.ProbeFsyncAsync(disk, cancellationToken);
         DateTimeOffset started = DateTimeOffset.UtcNow;
         RunResult result = await MeasureAsync(run, started, cancellationToken);
-        IReadOnlyList<double>? warmup = warmBrokers.WarmupMediansOf(run.BrokerName);
+        WarmBroker? broker = warmBrokers.Find(run.BrokerName);
+        result = result with { WarmupMedians = broker?.WarmupMedians, BulkWarmup = broker?.BulkWarmupFor(run.Scenario) };
         await warmBrokers.DeleteTopicsAsync(run.BrokerName, cancellationToken);
         _lastFsyncs[disk] = await instruments.ProbeFsyncAsync(disk, cancellationToken);
-        return result with { FsyncBefore = before, FsyncAfter = _lastFsyncs[disk], WarmupMedians = warmup };
+        return result with { FsyncBefore = before, FsyncAfter = _lastFsyncs[disk] };
     }
 
     private async Task<RunResult> MeasureAsync(PlannedRun run, DateTimeOffset started, CancellationToken cancellationToken)
@@ -117,6 +118,11 @@ internal sealed class BenchRunner(
     private void RequireSpace(Scenario scenario)
     {
         long needed = SingleRun.BytesNeeded(scenario);
+        if (scenario.HasBulkWarmup)
+        {
+            needed = Math.Max(needed, SingleRun.BytesNeeded(BulkWarmup.LoadOf(scenario)));
+        }
+
         long free = WorkOf(scenario).FreeBytes;
         if (needed > free && !log.File.IsOfGivenClusters)
         {

@@ -17,6 +17,7 @@ internal sealed class Forecast(IReadOnlyList<PlannedRun> runs)
     private const double PreloadBytesPerSecond = 250e6;
     private const int LadderSteps = 8;
     private const int CleanupSeconds = 3;
+    private const int BulkWarmupSeconds = 60;
 
     /// <summary>Counted as if it had taken exactly as long as expected, so that one slow run does not dominate.</summary>
     private const double PriorSeconds = 60;
@@ -55,6 +56,7 @@ internal sealed class Forecast(IReadOnlyList<PlannedRun> runs)
         }
 
         double start = run.System.Name == Contender.Ours ? 2 : 10 * run.Scenario.Nodes;
-        return start + WarmupLoad.TimeOf(run.System.Name, run.Scenario).TotalSeconds;
+        double bulk = run.Scenario.HasBulkWarmup ? BulkWarmupSeconds : 0;
+        return start + bulk + WarmupLoad.TimeOf(run.System.Name, run.Scenario).TotalSeconds;
     }
 }

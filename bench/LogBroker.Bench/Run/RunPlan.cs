@@ -27,6 +27,11 @@ internal sealed record RunPlan(IReadOnlyList<Scenario> Scenarios, IReadOnlyList<
     public static RunPlan Create(RunOptions options, IReadOnlyList<IBenchedSystem> systems)
     {
         IReadOnlyList<Scenario> scenarios = [.. ChooseScenarios(options).Select(s => WithTimes(s, options))];
+        if (options is { Full: true, HasClusters: false })
+        {
+            scenarios = [.. scenarios.Select(s => s with { HasBulkWarmup = true })];
+        }
+
         if (options.CloudDirectory is not null)
         {
             scenarios = [.. scenarios, .. scenarios.Where(s => WorkloadCatalogue.BoundByDisk.Contains(s.Name)).Select(OnCloudVolume)];

@@ -2,6 +2,7 @@ using LogBroker.Bench.Plan;
 using LogBroker.Bench.Report;
 using LogBroker.Bench.Results;
 using LogBroker.Bench.Systems;
+using LogBroker.Bench.Systems.Warm;
 
 namespace LogBroker.Bench.Run;
 
@@ -15,6 +16,7 @@ internal sealed class SingleRun(PlannedRun run, IProcessStarter processes, IInst
     public static TimeSpan TimeLimit(Scenario scenario) =>
         scenario.BrokerWarmup + ((scenario.Warmup + scenario.Duration) * (scenario.Kind == LoadKind.Ladder ? 100 : 2))
         + TimeSpan.FromSeconds(scenario.PreloadBytes / PreloadBytesPerSecondMin)
+        + (scenario.HasBulkWarmup ? BulkWarmup.TimeMax : TimeSpan.Zero)
         + (Overhead * scenario.Nodes);
 
     /// <summary>The disk space that a run needs, with a margin; 0 if it writes almost nothing.</summary>

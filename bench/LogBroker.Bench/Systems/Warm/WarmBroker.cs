@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using LogBroker.Bench.Load;
 using LogBroker.Bench.Machine;
 using LogBroker.Bench.Plan;
 using LogBroker.Bench.Processes;
+using LogBroker.Bench.Results;
 using LogBroker.Bench.Run;
 using LogBroker.Bench.Systems.Kafka;
 using Microsoft.Win32.SafeHandles;
@@ -24,6 +24,8 @@ internal sealed class WarmBroker : IAsyncDisposable
     private KafkaBroker? _broker;
     private int _runs;
     private bool _isTlsWarm;
+    private BulkWarmupResult? _bulkWarmup;
+    private BulkWarmupResult? _tlsBulkWarmup;
 
     public WarmBroker(BrokerSetup setup, RunOptions options)
     {
@@ -41,6 +43,8 @@ internal sealed class WarmBroker : IAsyncDisposable
 
     public bool IsRunning => _broker?.ProcessIds.Count == Setup.Nodes;
 
+    public BulkWarmupResult? BulkWarmupFor(Scenario scenario) => scenario.HasTls ? _tlsBulkWarmup : _bulkWarmup;
+
     public async Task StartAsync(
         string system, Scenario scenario, BrokerStart start, KafkaClients clients, CancellationToken cancellationToken)
     {
@@ -55,6 +59,11 @@ internal sealed class WarmBroker : IAsyncDisposable
             RunningKafka running = await WithoutTopicsAsync(clients, cancellationToken);
             return await running.Defaults.OfferAsync(window, cancellationToken);
         });
+        if (scenario.HasBulkWarmup)
+        {
+            _bulkWarmup = await WarmUpInBulkAsync(BulkWarmup.LoadOf(scenario), clients, cancellationToken);
+        }
+
         await DeleteTopicsAsync(cancellationToken);
     }
 
@@ -67,11 +76,14 @@ internal sealed class WarmBroker : IAsyncDisposable
         }
 
         var clock = Stopwatch.StartNew();
+        if (scenario.HasBulkWarmup)
+        {
+            _tlsBulkWarmup = await WarmUpInBulkAsync(scenario, clients, cancellationToken);
+        }
+
         while (clock.Elapsed < WarmupLoad.TlsTimeOf(system, scenario))
         {
-            RunningKafka running = await WithoutTopicsAsync(clients, cancellationToken);
-            await running.PrepareAsync(ConfluentLoad.ClientName, scenario, cancellationToken);
-            await running.RunAsync(ConfluentLoad.ClientName, scenario, cancellationToken);
+            await WriteAsync(scenario, clients, cancellationToken);
         }
 
         await DeleteTopicsAsync(cancellationToken);
@@ -120,6 +132,18 @@ internal sealed class WarmBroker : IAsyncDisposable
         await _processes.KillAllAsync();
         _work.Dispose();
         await _processes.DisposeAsync();
+    }
+
+    private Task<BulkWarmupResult> WarmUpInBulkAsync(Scenario load, KafkaClients clients, CancellationToken cancellationToken) =>
+        BulkWarmup.RunAsync(load, BulkWarmup.TimeMax, () => WriteAsync(load, clients, cancellationToken));
+
+    /// <summary>Deletes the topics first, so that a warm-up never has more than one run's data on the disk.</summary>
+    private async Task<ClientResult> WriteAsync(Scenario load, KafkaClients clients, CancellationToken cancellationToken)
+    {
+        string client = clients.For(load)[0];
+        RunningKafka running = await WithoutTopicsAsync(clients, cancellationToken);
+        await running.PrepareAsync(client, load, cancellationToken);
+        return await running.RunAsync(client, load, cancellationToken);
     }
 
     private async Task<RunningKafka> WithoutTopicsAsync(KafkaClients clients, CancellationToken cancellationToken)

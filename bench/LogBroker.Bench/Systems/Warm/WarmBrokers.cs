@@ -51,7 +51,7 @@ internal sealed class WarmBrokers(RunOptions options) : IAsyncDisposable
     }
 
     /// <summary>Null if no warm broker has this name.</summary>
-    public IReadOnlyList<double>? WarmupMediansOf(string name) => _byName.GetValueOrDefault(name)?.WarmupMedians;
+    public WarmBroker? Find(string name) => _byName.GetValueOrDefault(name);
 
     /// <summary>Call before a run: stops the brokers that it cannot use.</summary>
     public async Task KeepOnlyForAsync(Scenario scenario)

@@ -58,7 +58,17 @@ public sealed class RunPlanTests
         Assert.InRange(plan.Scenarios.Count, 1, 16);
         Assert.Equal(3, plan.Scenarios[0].Nodes);
         Assert.Equal(LoadKind.Failover, plan.Runs.Last(r => r.Scenario.Nodes == 3).Scenario.Kind);
-        Assert.All(PublicationTests.Charted, scenario => Assert.Contains(plan.Runs, r => r.Scenario == scenario && r.Round == 3));
+        Assert.All(PublicationTests.Charted, scenario => Assert.Contains(plan.Runs, r => r.Scenario.Name == scenario.Name && r.Round == 3));
+    }
+
+    [Fact]
+    public void Only_the_full_plan_warms_up_in_bulk_and_never_a_running_cluster()
+    {
+        var full = new RunOptions { Full = true, CloudDirectory = "volume" };
+        Assert.All(RunPlan.Create(full, Systems).Runs, run => Assert.True(run.Scenario.HasBulkWarmup));
+
+        RunOptions[] others = [new(), new() { Quick = true }, new() { Full = true, KafkaCluster = "127.0.0.1:1" }];
+        Assert.DoesNotContain(others.SelectMany(options => RunPlan.Create(options, Systems).Scenarios), s => s.HasBulkWarmup);
     }
 
     [Fact]
@@ -66,7 +76,7 @@ public sealed class RunPlanTests
     {
         RunPlan plan = RunPlan.Create(new RunOptions { Full = true, CloudDirectory = "volume" }, Systems);
         PlannedRun[] ladders = [.. plan.Runs.Where(r => r.Scenario.Kind == LoadKind.Ladder)];
-        Assert.Equal([DefaultsScenarios.LadderOnThreeNodes], ladders.Select(r => r.Scenario).Distinct());
+        Assert.Equal([DefaultsScenarios.LadderOnThreeNodes with { HasBulkWarmup = true }], ladders.Select(r => r.Scenario).Distinct());
         Assert.Equal(["logbroker", "kafka"], ladders.Where(r => r.Round == 3).Select(r => r.System.Name).Distinct());
     }
 
