@@ -21,6 +21,9 @@ internal sealed class MarkdownTable(params string[] headers)
         _rows.Add(cells);
     }
 
+    /// <summary>Adds a row that names the rows below it.</summary>
+    public void AddHeading(string text) => Add([$"*{text}*", .. headers.Skip(1).Select(_ => "")]);
+
     /// <summary>The table and an empty line; nothing when there are no rows.</summary>
     public override string ToString()
     {

@@ -1,116 +1,134 @@
-using System.Text;
 using LogBroker.Bench.Plan;
 using LogBroker.Bench.Report;
+using LogBroker.Bench.Results;
 using LogBroker.Bench.Systems.Kafka;
+using LogBroker.Bench.Systems.Warm;
 
 namespace LogBroker.Bench.Publish;
 
-/// <summary>The generated Markdown of the page of benchmarks. Each table compares two columns.</summary>
+/// <summary>The generated Markdown of the page of benchmarks. No figure is in two of its tables.</summary>
 internal static class PageParts
 {
     /// <summary>The text of each part, by the name in its markers.</summary>
     public static IReadOnlyDictionary<string, string> Of(RunSet runs)
     {
-        IReadOnlyList<Section> sections = Section.AllOf(runs);
-        Section[] brokers = [.. sections.Where(s => s.Kind is SectionKind.Brokers or SectionKind.Costs)];
+        ILookup<SectionKind, Comparison> comparisons = Section.AllOf(runs)
+            .SelectMany(section => section.Comparisons, (section, comparison) => (section.Kind, Comparison: comparison))
+            .ToLookup(pair => pair.Kind, pair => pair.Comparison);
+        Comparison[] brokers = [.. comparisons[SectionKind.Brokers], .. comparisons[SectionKind.Costs]];
+        PageRows rows = PageRows.Of(runs, brokers.Where(comparison => !comparison.SkipsVerification));
         return new Dictionary<string, string>
         {
-            ["machine"] = Machine(runs),
-            ["defaults"] = AtDefaults(runs, brokers),
-            ["both_fsync"] = AtEqualDurability(runs, brokers, DurabilityClass.B),
-            ["neither_fsyncs"] = AtEqualDurability(runs, brokers, DurabilityClass.A),
-            ["clients"] = Clients(sections.Where(s => s.Kind == SectionKind.Clients)),
+            ["machine"] = Machine(runs.File),
+            ["defaults"] = DefaultsTable(runs, rows.AtDefaults) + Unverified(runs, brokers.Where(c => c.SkipsVerification)),
+            ["equal_durability"] = EqualDurabilityTable(runs, rows.AtEqualDurability),
+            ["clients"] = ClientsTable(comparisons[SectionKind.Clients]),
+            ["bulk_warmup"] = BulkWarmups(runs.File),
         };
     }
 
-    private static string Machine(RunSet runs) =>
-        $"{Circumstances.Machine(runs.File)} The command was `{Circumstances.Command(runs.File)}`.\n\n"
-        + string.Concat(Circumstances.Caveats(runs.File).Select(line => $"- {line}\n"));
-
-    private static string AtDefaults(RunSet runs, IEnumerable<Section> sections)
+    private static string Machine(ResultFile file)
     {
-        var text = new StringBuilder();
-        foreach (Section section in sections)
-        {
-            Comparison[] defaults = [.. section.Comparisons.Where(row => row.Class == DurabilityClass.Defaults && !row.SkipsVerification)];
-            text.Append($"### {section.Title}\n\n{section.Text}\n\n{BrokersTable(runs, section.Kind, defaults)}");
-
-            Comparison[] unverified = [.. section.Comparisons.Where(row => row.SkipsVerification)];
-            if (unverified.Length > 0)
-            {
-                text.Append($"When neither broker verifies what it sends:\n\n{BrokersTable(runs, section.Kind, unverified)}");
-            }
-        }
-
-        return text.ToString();
+        IEnumerable<string> disks =
+            from disk in file.Scenarios.GroupBy(scenario => scenario.IsOnCloudVolume)
+            let text = string.Join(' ', Circumstances.Disk(file, disk))
+            where text.Length > 0
+            select $"**{(disk.Key ? "The cloud volume" : "The local disk")}.** {text}";
+        return $"{Circumstances.Machine(file)} The command was `{Circumstances.Command(file)}`.\n\n"
+            + string.Concat(disks.Concat(Circumstances.Caveats(file)).Select(line => $"- {line}\n"));
     }
 
-    private static string AtEqualDurability(RunSet runs, IEnumerable<Section> sections, DurabilityClass durability)
+    private static string DefaultsTable(RunSet runs, IEnumerable<PageRow> rows)
     {
-        var text = new StringBuilder();
-        foreach (Section section in sections)
+        var table = new MarkdownTable("workload", "figure", "LogBroker", "Kafka", "ratio") { WordColumns = 2 };
+        foreach ((PageRow row, string workload) in WithHeadings(runs, rows, table))
         {
-            Comparison[] rows = [.. section.Comparisons.Where(row => row.Class == durability)];
-            if (rows.Length > 0)
-            {
-                text.Append($"### {section.Title} ({Promise.WordsOf(durability)})\n\n{BrokersTable(runs, section.Kind, rows)}");
-            }
+            Comparison comparison = row.At(DurabilityClass.Defaults);
+            (Cell ours, Cell kafka) = comparison.CellsOf(runs);
+            table.Add(workload, row.Figure.Title, CellText(ours), CellText(kafka), RatioText(comparison));
         }
 
-        return text.ToString();
+        return table.ToString();
     }
 
-    private static string Clients(IEnumerable<Section> sections) =>
-        string.Concat(sections.Select(section => $"## {section.Title}\n\n{section.Text}\n\n{ClientsTable(section)}"));
+    private static string Unverified(RunSet runs, IEnumerable<Comparison> comparisons) => string.Concat(comparisons.Select(comparison =>
+        "With `Storage:VerifyReads=false`, so that neither broker verifies what it sends, the consumer of the page cache reads "
+        + $"{comparison.CellsOf(runs).Ours.Text} from LogBroker, a ratio of {RatioText(comparison)}.\n\n"));
 
-    /// <summary>All rows must compare the same two columns.</summary>
-    private static MarkdownTable BrokersTable(RunSet runs, SectionKind kind, Comparison[] rows)
+    /// <summary>Only the broker that is not at its defaults has a column, because the other's figure is in the table before.</summary>
+    private static string EqualDurabilityTable(RunSet runs, IEnumerable<PageRow> rows)
     {
-        (Contender ourColumn, Contender theirColumn) = ColumnsOf(runs, rows[0]);
-        var table = new MarkdownTable("workload", "figure", ourColumn.SystemTitle, theirColumn.SystemTitle, "ratio") { WordColumns = 2 };
-        Scenario? above = null;
-        foreach (Comparison row in rows)
+        var table = new MarkdownTable(
+            "workload and figure", "Kafka with fsync", "ratio, both fsync", "LogBroker without fsync", "ratio, neither fsyncs");
+        foreach ((PageRow row, string workload) in WithHeadings(runs, rows, table))
         {
-            (Contender ours, Contender theirs) = ColumnsOf(runs, row);
+            Comparison both = row.At(DurabilityClass.B);
+            Comparison neither = row.At(DurabilityClass.A);
             table.Add(
-                row.Scenario == above ? "" : WorkloadText(runs, kind, row.Scenario, ours),
-                row.Figure.Title,
-                CellText(Cell.Of(runs, row.Scenario, row.Figure, ours)),
-                CellText(Cell.Of(runs, row.Scenario, row.Figure, theirs)),
-                RatioText(row));
-            above = row.Scenario;
+                workload.Length > 0 ? $"{workload}: {row.Figure.Title}" : $"…{row.Figure.Title}",
+                CellText(both.CellsOf(runs).Theirs),
+                RatioText(both),
+                CellText(neither.CellsOf(runs).Ours),
+                RatioText(neither));
         }
 
-        return table;
+        return table.ToString();
     }
 
-    /// <summary>A column that held its rate in no round has no score, so the comparison does not name it.</summary>
-    private static (Contender Ours, Contender Theirs) ColumnsOf(RunSet runs, Comparison row)
+    /// <summary>Adds a heading to the table before the rows of each setup. Only a scenario's first row names the workload.</summary>
+    private static IEnumerable<(PageRow Row, string Workload)> WithHeadings(RunSet runs, IEnumerable<PageRow> rows, MarkdownTable table)
     {
-        string client = runs.ContendersOf(row.Scenario.Name)[0].Client;
-        Contender ours = row.SkipsVerification ? Contender.Unverified(client) : Contender.Of(Contender.Ours, client, row.Class);
-        return (ours, Contender.Of(Contender.Kafka, client, row.Class));
+        foreach (IGrouping<BrokerSetup, PageRow> setup in rows.GroupBy(row => new BrokerSetup(row.Scenario)))
+        {
+            table.AddHeading($"On {setup.Key.Title}");
+            Scenario? above = null;
+            foreach (PageRow row in setup)
+            {
+                yield return (row, row.Scenario == above ? "" : WorkloadText(runs, row.Scenario));
+                above = row.Scenario;
+            }
+        }
     }
 
-    private static string WorkloadText(RunSet runs, SectionKind kind, Scenario scenario, Contender contender)
+    private static string WorkloadText(RunSet runs, Scenario scenario)
     {
-        string nodes = kind == SectionKind.Costs && scenario.Nodes > 1 ? ", three nodes" : "";
-        string client = contender.Client == KgoLoads.Client ? "" : $" ({contender.ClientTitle})";
-        return runs.TitleOf(scenario) + nodes + client;
+        Contender contender = runs.ContendersOf(scenario.Name)[0];
+        return runs.TitleOf(scenario) + (contender.Client == KgoLoads.Client ? "" : $" ({contender.ClientTitle})");
     }
 
-    private static MarkdownTable ClientsTable(Section section)
+    private static string ClientsTable(IEnumerable<Comparison> rows)
     {
         var table = new MarkdownTable("workload", "figure", "SDK", "Confluent.Kafka", "ratio") { WordColumns = 2 };
         Scenario? above = null;
-        foreach (Comparison row in section.Comparisons)
+        foreach (Comparison row in rows)
         {
             string workload = row.Scenario == above ? "" : row.Scenario.Title;
             table.Add(workload, row.Figure.Title, ScoreText(row, row.Ours), ScoreText(row, row.Theirs), RatioText(row));
             above = row.Scenario;
         }
 
-        return table;
+        return table.ToString();
+    }
+
+    private static string BulkWarmups(ResultFile file)
+    {
+        string[] amounts =
+        [
+            .. file.Runs.Where(run => run.BulkWarmup is not null).GroupBy(run => run.System).Select(system =>
+                $"{Contender.TitleOf(system.Key)} got {Gigabytes(system.Select(run => run.BulkWarmup!.Bytes))} GB each time"),
+        ];
+        if (amounts.Length == 0)
+        {
+            return "This run did not warm the brokers up until their rates stopped rising, so it may understate Kafka at full speed.";
+        }
+
+        return "Then each broker repeats a write at full speed, and again before the runs with TLS. "
+            + $"It stops when it has written {BulkWarmup.BytesMin / 1e9:0} GB and the median rate of its last {BulkWarmup.RunsCompared} "
+            + $"runs is at most {BulkWarmup.RisePercentMax} % above that of the {BulkWarmup.RunsCompared} before, "
+            + $"or after {BulkWarmup.TimeMax.TotalMinutes:0} minutes. {string.Join(", and ", amounts)}.";
+
+        static string Gigabytes(IEnumerable<long> bytes) =>
+            string.Join(" to ", new[] { bytes.Min(), bytes.Max() }.Select(end => Quantity.Digits(end / 1e9)).Distinct());
     }
 
     private static string ScoreText(Comparison row, Score? score) => score is null ? "" : row.Figure.Text(score.Spread.Median);

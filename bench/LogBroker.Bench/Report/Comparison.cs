@@ -75,6 +75,14 @@ internal sealed record Comparison(Scenario Scenario, Figure Figure, Score? Ours,
             scores.FirstOrDefault(score => score.Contender == Contender.Of(system, client, durability));
     }
 
+    /// <summary>Both sides, where one client loads both brokers. Unlike a score, a cell exists if the rate was held in no round.</summary>
+    public (Cell Ours, Cell Theirs) CellsOf(RunSet runs)
+    {
+        string client = runs.ContendersOf(Scenario.Name)[0].Client;
+        Contender ours = SkipsVerification ? Contender.Unverified(client) : Contender.Of(Contender.Ours, client, Class);
+        return (Cell.Of(runs, Scenario, Figure, ours), Cell.Of(runs, Scenario, Figure, Contender.Of(Contender.Kafka, client, Class)));
+    }
+
     /// <summary>Such as <c>0.50× (0.41–0.62)</c>; empty without a ratio.</summary>
     public string RatioText()
     {

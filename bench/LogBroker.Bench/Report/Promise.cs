@@ -13,7 +13,7 @@ internal static class Promise
     public static string WordsOf(DurabilityClass durability, bool skipsVerification) =>
         skipsVerification ? "neither verifies" : WordsOf(durability);
 
-    public static string WordsOf(DurabilityClass durability) => durability switch
+    private static string WordsOf(DurabilityClass durability) => durability switch
     {
         DurabilityClass.Defaults => "defaults",
         DurabilityClass.B => "both fsync",

@@ -13,7 +13,7 @@ internal enum SectionKind
     Tuning,
 }
 
-/// <summary>Comparisons that are shown together, in the HTML report and on the published page.</summary>
+/// <summary>Comparisons that are shown together in a report.</summary>
 internal sealed record Section(SectionKind Kind, string Title, string Text, IReadOnlyList<Comparison> Comparisons)
 {
     private const string CostsText =

@@ -12,7 +12,7 @@ public sealed class PublicationTests : IDisposable
 {
     private const string LatencyRow = "| latency, p50 | 2.0 ms | 8.0 ms | 0.25× |";
 
-    private static readonly string[] PartNames = ["machine", "defaults", "both_fsync", "neither_fsyncs", "clients"];
+    private static readonly string[] PartNames = ["machine", "defaults", "equal_durability", "bulk_warmup", "clients"];
 
     private readonly string _root = Directory.CreateTempSubdirectory("bench-publish").FullName;
 
@@ -50,17 +50,55 @@ public sealed class PublicationTests : IDisposable
         Assert.Equal(page, Publication.Files(ResultFileJson.Parse(files[Publication.Results], "x"), _root)[Publication.Page]);
     }
 
-    [Theory]
-    [InlineData("defaults", "| LogBroker | Kafka |", "| 200 MB/s | 50 MB/s | 4.0× |")]
-    [InlineData("both_fsync", "| LogBroker | Kafka with flush.messages=1 |", "| 200 MB/s | 25 MB/s | 8.0× |")]
-    [InlineData("neither_fsyncs", "| LogBroker with durability=memory | Kafka |", "| 300 MB/s | 50 MB/s | 6.0× |")]
-    public void Each_durability_has_its_own_tables_of_five_columns(string part, string columns, string untilOnDisk)
+    [Fact]
+    public void The_table_of_equal_durability_has_five_columns_and_repeats_no_figure_of_the_defaults()
     {
-        string[] lines = PageParts.Of(new RunSet(Full()))[part].Split('\n');
+        IReadOnlyDictionary<string, string> parts = PageParts.Of(new RunSet(Full()));
 
-        IEnumerable<string> headers = lines.Where(line => line.StartsWith("| workload", StringComparison.Ordinal));
-        Assert.Equal($"| workload | figure {columns} ratio |", Assert.Single(headers.Distinct()));
-        Assert.Contains($"|  | until it is on disk {untilOnDisk}", lines);
+        Assert.Contains("|  | until it is on disk | 200 MB/s | 50 MB/s | 4.0× |", parts["defaults"].Split('\n'));
+        Assert.Contains("| …until it is on disk | 25 MB/s | 8.0× | 300 MB/s | 6.0× |", parts["equal_durability"].Split('\n'));
+    }
+
+    [Fact]
+    public void A_cost_gets_a_row_only_for_its_greatest_loss()
+    {
+        ResultFile results = Changed(_ => true, run => run with { Broker = run.Broker! with { CpuSecondsPerGigabyte = CpuOf(run) } });
+        IReadOnlyDictionary<string, string> parts = PageParts.Of(new RunSet(results));
+
+        Assert.Equal("|  | broker's CPU | 30 s/GB | 10 s/GB | **3.0×** |", Assert.Single(CpuRows(parts["defaults"])));
+        Assert.Equal("| …broker's CPU | 10 s/GB | **3.0×** | 5.0 s/GB | 0.50× |", Assert.Single(CpuRows(parts["equal_durability"])));
+
+        static double CpuOf(RunResult run) => run switch
+        {
+            { System: "kafka" } => 10,
+            { Class: DurabilityClass.A } => 5,
+            _ => run.Scenario == DefaultsScenarios.Write.Name ? 30 : 20,
+        };
+
+        static IEnumerable<string> CpuRows(string table) => table.Split('\n').Where(row => row.Contains("CPU", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void The_page_and_the_report_say_how_much_warm_up_each_broker_got()
+    {
+        Assert.Contains("This run did not warm", Publication.Files(Full(), _root)[Publication.Page], StringComparison.Ordinal);
+
+        ResultFile made = Changed(_ => true, run => run with { BulkWarmup = WarmupOf(run) });
+        ResultFile results = ResultFileJson.Parse(ResultFileJson.Serialize(made), "x");
+        string page = Publication.Files(results, _root)[Publication.Page];
+        Assert.Contains("LogBroker got 5.0 GB each time, and Kafka got 7.0 to 12 GB each time.", page, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "- The warm-up of Kafka (3 nodes) reached its time limit",
+            Assert.Single(page.Split('\n'), line => line.Contains("time limit", StringComparison.Ordinal)),
+            StringComparison.Ordinal);
+        Assert.Contains("<td>Kafka</td><td>3 nodes</td><td>12 GB</td><td>80, 160</td>", HtmlReport.Of(results), StringComparison.Ordinal);
+
+        static BulkWarmupResult WarmupOf(RunResult run) => (run.System, SampleResults.Scenario(run.Scenario).Nodes) switch
+        {
+            ("logbroker", _) => new(5_000_000_000, [400, 400], HasStoppedRising: true),
+            (_, 1) => new(7_000_000_000, [500, 500], HasStoppedRising: true),
+            _ => new(12_000_000_000, [80, 160], HasStoppedRising: false),
+        };
     }
 
     [Fact]
@@ -72,7 +110,7 @@ public sealed class PublicationTests : IDisposable
     }
 
     [Fact]
-    public void Reading_has_a_table_without_verification()
+    public void Reading_is_also_shown_without_verification()
     {
         RunResult Read(string system, int round, double rate) =>
             SampleResults.Made(DefaultsScenarios.Read.Name, system, "franz-go", round) with
@@ -86,8 +124,7 @@ public sealed class PublicationTests : IDisposable
         ResultFile results = SampleResults.File([.. defaults, .. unverified]) with { Arguments = "--full" };
         string page = Publication.Files(ResultFileJson.Parse(ResultFileJson.Serialize(results), "x"), _root)[Publication.Page];
         Assert.Contains("| read | 400 MB/s | 500 MB/s | **0.80×** |", page);
-        Assert.Contains("| LogBroker with VerifyReads=false | Kafka | ratio |", page);
-        Assert.Contains("| read | 600 MB/s | 500 MB/s | 1.2× |", page);
+        Assert.Contains("the consumer of the page cache reads 600 MB/s from LogBroker, a ratio of 1.2×.", page);
 
         static RunResult[] Rounds(Func<int, RunResult> run) => [.. Enumerable.Range(1, 3).Select(run)];
     }
@@ -125,7 +162,7 @@ public sealed class PublicationTests : IDisposable
     public void A_column_that_did_not_hold_its_rate_is_published_as_such_without_a_ratio()
     {
         string page = Publication.Files(NotHeld(r => r.Class == DurabilityClass.B), _root)[Publication.Page];
-        Assert.Contains("| latency, p50 | 2.0 ms | rate not held |  |", page, StringComparison.Ordinal);
+        Assert.Contains(": latency, p50 | rate not held |  | 1.6 ms | 0.20× |", page, StringComparison.Ordinal);
         Assert.DoesNotContain("cold or overloaded", page, StringComparison.Ordinal);
     }
 
@@ -162,7 +199,7 @@ public sealed class PublicationTests : IDisposable
         string page = files[Publication.Page];
         Assert.Contains("| latency at 2,000 records/s, p50 | 2.0 ms | 4.0 ms | 0.50× |", page, StringComparison.Ordinal);
         Assert.Contains("| latency at 2,000 records/s, p99 | 30 ms | 20 ms | **1.5×** |", page, StringComparison.Ordinal);
-        Assert.Contains("both brokers held in every round", page, StringComparison.Ordinal);
+        Assert.Contains("both brokers held in every round", HtmlReport.Of(results), StringComparison.Ordinal);
         Assert.Contains(LatencyRow, page, StringComparison.Ordinal);
         Assert.Contains(
             "2,000 records/s, the highest round rate that both hold|less is better|three nodes, p50|LogBroker|2.0 ms|Kafka|4.0 ms",
@@ -188,7 +225,7 @@ public sealed class PublicationTests : IDisposable
     public void A_round_that_LogBroker_did_not_hold_is_marked_as_a_loss()
     {
         string page = Publication.Files(NotHeld(r => r is { System: "logbroker", Round: 2 }), _root)[Publication.Page];
-        Assert.Contains("| **2.0 ms (held 2 of 3)** | 20 ms |", page, StringComparison.Ordinal);
+        Assert.Contains("| **2.0 ms (held 2 of 3)** | 8.0 ms |", page, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.RegularExpressions;
 using LogBroker.Bench.Publish;
 using LogBroker.Bench.Report;
@@ -14,22 +15,27 @@ public sealed partial class PublishedPagesTests
     [Fact]
     public void The_page_and_the_chart_are_made_of_the_raw_results()
     {
-        ResultFile results = ResultFileJson.Parse(Read(Publication.Results), Publication.Results);
-
-        Assert.All(Publication.Files(results, RepositoryRoot.Path), file => Assert.Equal(file.Value, Read(file.Key)));
+        Assert.All(Publication.Files(Results(), RepositoryRoot.Path), file => Assert.Equal(file.Value, Read(file.Key)));
         Assert.Contains($"]({Publication.Chart})", Read("README.md"), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void The_page_shows_every_loss_in_bold()
+    public void The_page_shows_every_kind_of_loss_in_bold()
     {
-        var runs = new RunSet(ResultFileJson.Parse(Read(Publication.Results), Publication.Results));
-        IEnumerable<string> losses = Section.AllOf(runs).SelectMany(section => section.Comparisons)
-            .Where(row => row.IsLoss)
-            .Select(row => row.RatioText());
+        Comparison[] losses = [.. Comparisons().Where(row => row.IsLoss)];
+        string[] bold = [.. BoldRatio().Matches(Read(Publication.Page)).Select(match => match.Groups[1].Value)];
 
-        IEnumerable<string> bold = BoldRatio().Matches(Read(Publication.Page)).Select(match => match.Groups[1].Value);
-        Assert.Equal(losses.Order(StringComparer.Ordinal), bold.Order(StringComparer.Ordinal));
+        Assert.All(
+            losses.GroupBy(loss => (loss.Terms, PageRows.KindOfLoss(loss.Scenario, loss.Figure))),
+            kind => Assert.Contains(kind, loss => bold.Contains(loss.RatioText())));
+        Assert.Empty(bold.Except(losses.Select(loss => loss.RatioText())));
+    }
+
+    [Fact]
+    public void The_report_has_every_ratio()
+    {
+        string report = WebUtility.HtmlDecode(HtmlReport.Of(Results()));
+        Assert.All(Comparisons(), row => Assert.Contains(row.RatioText(), report, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -52,11 +58,15 @@ public sealed partial class PublishedPagesTests
     [InlineData("| p99 | 12.2 ms |")]
     public void A_speed_is_recognised(string text) => Assert.Matches(Speed(), text);
 
+    private static ResultFile Results() => ResultFileJson.Parse(Read(Publication.Results), Publication.Results);
+
+    private static IEnumerable<Comparison> Comparisons() => Section.AllOf(new RunSet(Results())).SelectMany(section => section.Comparisons);
+
     private static string Read(string path) => File.ReadAllText(Path.Combine(RepositoryRoot.Path, path));
 
     [GeneratedRegex(@"\d[\d.,]*( [kM])?( ([MG]B|records|jobs|transactions)/s| [µn]s\b|×)|(twice|times) (as fast|faster)|\bp\d\d\b.*\d m?s")]
     private static partial Regex Speed();
 
-    [GeneratedRegex(@"\| \*\*([\d.,]+×[^*]*)\*\* \|")]
+    [GeneratedRegex(@"\*\*([\d.,]+×[^*]*)\*\*")]
     private static partial Regex BoldRatio();
 }
