@@ -12,7 +12,8 @@ internal sealed class TopicCommands(
     LocalNode self, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes, ClusterView cluster,
     Controller controller, TickWatches watches, Func<HostedTopic, CancellationToken, Task<bool?>> findRecords)
 {
-    private readonly WaitingCreations _creations = new(controller);
+    private readonly WaitingChanges<TopicCreation> _creations = new(controller);
+    private readonly WaitingChanges<TopicAlteration> _alterations = new(controller);
 
     /// <summary>Implements <c>IBroker.CreateTopic</c>.</summary>
     public async ValueTask<Result<TopicDescription>> Create(CreateTopicCommand command, CancellationToken cancellation)
@@ -72,12 +73,12 @@ internal sealed class TopicCommands(
         return refusal ?? TopicSettingEffects.Apply(topic, command.Config, self.Settings.HasArchive);
     }
 
-    /// <summary>Creates topics in as few commits as they fit into. Each is checked and placed as if those before it existed.</summary>
+    /// <summary>Creates topics. Each is checked and placed as if those before it existed.</summary>
     private async Task CreateAll(List<TopicCreation> creations)
     {
         var usedDirectories = new Lazy<HashSet<string>>(UsedDirectories);
         List<TopicInfo> uncommitted = [];
-        List<(TopicCreation Creation, NewTopic New)> admitted = [];
+        List<AdmittedChange> admitted = [];
         foreach (TopicCreation creation in creations)
         {
             if (DescribeExisting(creation.Planned) is { } existing)
@@ -96,22 +97,28 @@ internal sealed class TopicCommands(
             }
 
             uncommitted.Add(prepared.Value.Topic);
-            admitted.Add((creation, prepared.Value));
+            admitted.Add(new AdmittedChange(creation, prepared.Value.Records, () => OnCreated(creation.Command, prepared.Value.Topic)));
         }
 
+        await CommitAll(admitted);
+    }
+
+    /// <summary>Uses as few commits as the changes fit into. Those after a failed commit get its error.</summary>
+    private async Task CommitAll(List<AdmittedChange> admitted)
+    {
         BrokerError? error = null;
         while (admitted.Count > 0)
         {
             int count = admitted.Count;
-            while (count > 1 && cluster.Metadata.CheckSize([.. admitted.Take(count).SelectMany(each => each.New.Records)]) is not null)
+            while (count > 1 && cluster.Metadata.CheckSize([.. admitted.Take(count).SelectMany(each => each.Records)]) is not null)
             {
                 count /= 2;
             }
 
-            error ??= await controller.CommitAndHost([.. admitted.Take(count).SelectMany(each => each.New.Records)]);
-            foreach ((TopicCreation creation, NewTopic added) in admitted.Take(count))
+            error ??= await controller.CommitAndHost([.. admitted.Take(count).SelectMany(each => each.Records)]);
+            foreach (AdmittedChange each in admitted.Take(count))
             {
-                creation.Done.SetResult(error is null ? OnCreated(creation.Command, added.Topic) : error);
+                each.Change.Done.SetResult(error is null ? each.OnCommitted() : error);
             }
 
             admitted.RemoveRange(0, count);
@@ -280,53 +287,72 @@ internal sealed class TopicCommands(
 
     /// <summary>Implements <c>IBroker.AlterTopic</c>.</summary>
     public async ValueTask<Result<TopicDescription>> Alter(AlterTopicCommand command, CancellationToken cancellation) =>
-        await controller.Run<TopicDescription>(cancellation, async () =>
+        await _alterations.Run(new TopicAlteration(command), AlterAll, cancellation);
+
+    /// <summary>Changes the configuration of different topics. The check of one does not depend on the others.</summary>
+    private async Task AlterAll(List<TopicAlteration> alterations)
+    {
+        List<AdmittedChange> admitted = [];
+        foreach (TopicAlteration alteration in alterations)
         {
-            Result<HostedTopic> found = FindForChange(command.Name);
-            if (!found.IsOk)
+            AlterTopicCommand command = alteration.Command;
+            Result<HostedTopic> planned = Plan(command);
+            if (!planned.IsOk || command.ValidateOnly)
             {
-                return found.Error;
+                alteration.Done.SetResult(planned.IsOk ? planned.Value.Describe() : planned.Error);
+                continue;
             }
 
-            HostedTopic topic = found.Value;
-            Result<TopicInfo> planned = TopicChecks.PlanConfig(topic.Info, command, cluster.Metadata.State.Defaults.Values.Topic);
-            if (planned.IsOk)
+            TopicInfo topic = planned.Value.Info;
+            List<MetadataRecord> records = [new MetadataRecord.ConfigChanged(topic.Id, topic.Overrides), .. RecompressionRecords(topic)];
+            if (command.Gaps.Count > 0 && cluster.Hosted.Find(command.Name)!.Info.Config.IsMirror)
             {
-                planned = TopicSettingEffects.Apply(planned.Value, command.Set, self.Settings.HasArchive);
+                records.Add(new MetadataRecord.GapsAdded(topic.Id, command.Gaps));
             }
 
-            if (!planned.IsOk)
+            if (cluster.Metadata.CheckSize(records) is { } tooLarge)
             {
-                return planned.Error;
+                alteration.Done.SetResult(tooLarge);
+                continue;
             }
 
-            BrokerError? invalid = TopicChecks.CheckGaps(topic.Info, planned.Value, command.Gaps)
-                ?? cluster.Metadata.State.TopicLimits.CheckConfig(topic.Info, planned.Value.Config);
-            if (invalid is not null)
-            {
-                return invalid;
-            }
+            admitted.Add(new AdmittedChange(alteration, records, () => OnAltered(command.Name)));
+        }
 
-            if (command.ValidateOnly)
-            {
-                return (topic with { Info = planned.Value }).Describe();
-            }
+        await CommitAll(admitted);
+    }
 
-            List<MetadataRecord> records =
-                [new MetadataRecord.ConfigChanged(topic.Info.Id, planned.Value.Overrides), .. RecompressionRecords(planned.Value)];
-            if (command.Gaps.Count > 0 && topic.Info.Config.IsMirror)
-            {
-                records.Add(new MetadataRecord.GapsAdded(topic.Info.Id, command.Gaps));
-            }
+    /// <summary>Returns the topic as it will be.</summary>
+    private Result<HostedTopic> Plan(AlterTopicCommand command)
+    {
+        Result<HostedTopic> found = FindForChange(command.Name);
+        if (!found.IsOk)
+        {
+            return found.Error;
+        }
 
-            if (await controller.CommitAndHost([.. records]) is { } error)
-            {
-                return error;
-            }
+        HostedTopic topic = found.Value;
+        Result<TopicInfo> planned = TopicChecks.PlanConfig(topic.Info, command, cluster.Metadata.State.Defaults.Values.Topic);
+        if (planned.IsOk)
+        {
+            planned = TopicSettingEffects.Apply(planned.Value, command.Set, self.Settings.HasArchive);
+        }
 
-            ControlLog.TopicChanged(self.Log, command.Name, "configuration");
-            return cluster.Hosted.Find(command.Name)!.Describe();
-        });
+        if (!planned.IsOk)
+        {
+            return planned.Error;
+        }
+
+        BrokerError? invalid = TopicChecks.CheckGaps(topic.Info, planned.Value, command.Gaps)
+            ?? cluster.Metadata.State.TopicLimits.CheckConfig(topic.Info, planned.Value.Config);
+        return invalid is null ? topic with { Info = planned.Value } : invalid;
+    }
+
+    private TopicDescription OnAltered(string topic)
+    {
+        ControlLog.TopicChanged(self.Log, topic, "configuration");
+        return cluster.Hosted.Find(topic)!.Describe();
+    }
 
     /// <summary>Implements <c>IBroker.AddPartitions</c>.</summary>
     public async ValueTask<Result<TopicDescription>> AddPartitions(AddPartitionsCommand command, CancellationToken cancellation) =>
@@ -513,4 +539,7 @@ internal sealed class TopicCommands(
 
     /// <summary>A topic with its id and placements, and the records that create it.</summary>
     private sealed record NewTopic(TopicInfo Topic, MetadataRecord[] Records);
+
+    /// <summary>A change that has passed its checks, and its records, which fit into one batch.</summary>
+    private sealed record AdmittedChange(TopicChange Change, IReadOnlyList<MetadataRecord> Records, Func<TopicDescription> OnCommitted);
 }

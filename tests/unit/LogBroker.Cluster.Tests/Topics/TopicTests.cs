@@ -164,6 +164,37 @@ public sealed class TopicTests
     }
 
     [Fact]
+    public async Task ConcurrentAlterationsKeepEachOthersKeysAndFailAlone()
+    {
+        await using TestBroker broker = await TestBroker.Open();
+        string[] topics = ["a", "b", "c", "d"];
+        foreach (string topic in topics)
+        {
+            await broker.Create(topic);
+        }
+
+        Task<Result<TopicDescription>> Alter(string topic, string key, string value, bool validateOnly = false) => broker.Broker
+            .AlterTopic(new(topic, new Dictionary<string, string> { [key] = value }, [], validateOnly), CancellationToken.None).AsTask();
+
+        Result<TopicDescription>[] results = await Task.WhenAll(
+            Alter("a", "retention.ms", "1h"),
+            Alter("b", "retention.ms", "2h"),
+            Alter("c", "retention.ms", "x"),
+            Alter("b", "max.message.bytes", "500"),
+            Alter("d", "retention.ms", "3h", validateOnly: true),
+            Alter("missing", "retention.ms", "1h"),
+            Alter("a", "max.message.bytes", "600"));
+
+        Assert.Equal([true, true, false, true, true, false, true], results.Select(result => result.IsOk));
+        Assert.Equal(["a", "b", "b", "d", "a"], results.Where(result => result.IsOk).Select(result => result.Value.Name));
+        await broker.Restart();
+        TopicDescription[] now = [.. topics.Select(topic => broker.Broker.DescribeTopic(topic).Value)];
+        Assert.Equal([2, 2, 0, 0], now.Select(topic => topic.Overrides.Count));
+        Assert.Equal((3_600_000, 600), (now[0].Config.RetentionMs, now[0].Config.BatchBytesMax));
+        Assert.Equal((7_200_000, 500), (now[1].Config.RetentionMs, now[1].Config.BatchBytesMax));
+    }
+
+    [Fact]
     public async Task PartitionsGrowAndNeverShrink()
     {
         await using TestBroker broker = await TestBroker.Open();
