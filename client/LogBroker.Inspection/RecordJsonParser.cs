@@ -73,10 +73,29 @@ internal sealed class RecordJsonParser
             : e.Message.Split(" LineNumber")[0].Split(" Change the reader")[0].Replace(" which is not supported in this mode", "");
     }
 
-    /// <summary>Throws a JsonException, FormatException or InvalidOperationException, which <see cref="Cause"/> explains.</summary>
-    public ProducerRecord Parse(ReadOnlySpan<byte> line)
+    /// <summary>
+    /// The record may refer to the line's memory. Throws a JsonException, FormatException or InvalidOperationException, which
+    /// <see cref="Cause"/> explains.
+    /// </summary>
+    public ProducerRecord Parse(ReadOnlyMemory<byte> line)
     {
-        var json = new Utf8JsonReader(line, ReaderOptions);
+        var json = new Utf8JsonReader(line.Span, ReaderOptions);
+        ProducerRecord record = Parse(ref json, line);
+        Expect(!json.Read(), "expected one object per line");
+        return record;
+    }
+
+    /// <summary>Parses the first of several records likewise, and leaves the text after it.</summary>
+    public ProducerRecord ParseFirst(ref ReadOnlyMemory<byte> text)
+    {
+        var json = new Utf8JsonReader(text.Span, ReaderOptions);
+        ProducerRecord record = Parse(ref json, text);
+        text = text[(int)json.BytesConsumed..];
+        return record;
+    }
+
+    private ProducerRecord Parse(ref Utf8JsonReader json, ReadOnlyMemory<byte> line)
+    {
         json.Read();
         Expect(json.TokenType == JsonTokenType.StartObject, "expected {");
         ReadOnlyMemory<byte>? key = null;
@@ -148,7 +167,6 @@ internal sealed class RecordJsonParser
             }
         }
 
-        Expect(!json.Read(), "expected one object per line");
         Expect(hasValue || AllowsMissingValue, "it has neither value nor valueBase64; to delete its key, write \"value\": null");
         if (headers is { Count: > Limits.HeadersPerRecordMax })
         {
@@ -186,7 +204,7 @@ internal sealed class RecordJsonParser
         return branches;
     }
 
-    private static List<RecordHeader> Headers(ref Utf8JsonReader json, ReadOnlySpan<byte> line)
+    private static List<RecordHeader> Headers(ref Utf8JsonReader json, ReadOnlyMemory<byte> line)
     {
         var headers = new List<RecordHeader>();
         if (json.TokenType == JsonTokenType.Null)
@@ -222,7 +240,7 @@ internal sealed class RecordJsonParser
         return headers;
     }
 
-    private static ReadOnlyMemory<byte>? Bytes(ref Utf8JsonReader json, ReadOnlySpan<byte> line, bool isBase64)
+    private static ReadOnlyMemory<byte>? Bytes(ref Utf8JsonReader json, ReadOnlyMemory<byte> line, bool isBase64)
     {
         switch (json.TokenType)
         {
@@ -238,11 +256,11 @@ internal sealed class RecordJsonParser
         }
     }
 
-    private static byte[] RawJson(ref Utf8JsonReader json, ReadOnlySpan<byte> line)
+    private static ReadOnlyMemory<byte> RawJson(ref Utf8JsonReader json, ReadOnlyMemory<byte> line)
     {
         int start = (int)json.TokenStartIndex;
         json.Skip();
-        return line[start..(int)json.BytesConsumed].ToArray();
+        return line[start..(int)json.BytesConsumed];
     }
 
     private static long TimestampMs(ref Utf8JsonReader json)

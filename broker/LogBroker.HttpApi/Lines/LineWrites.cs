@@ -10,9 +10,13 @@ namespace LogBroker.HttpApi;
 /// </summary>
 internal sealed class LineWrites(HttpCall call, WriteTarget target, TopicMetadata topic)
 {
+    // Few lines are pending, because a record costs the producer more memory than a short line has bytes.
+    private const int PendingLinesMax = 10_000;
+    private const int PendingBytesMax = 2 * 1024 * 1024;
+
     private readonly KeyField? _keyField = call.Api.Text("keyField") is { } path ? new KeyField(path) : null;
     private readonly ProducerRecord _template = TemplateOf(call, target, topic);
-    private readonly PendingLines _pending = new(call.Api.Session.Producer, call.Topic);
+    private readonly PendingRecords _pending = new(call.Api.Session.Producer, call.Topic);
     private readonly LineTally _tally = new();
 
     public static async Task WriteAsync(HttpCall call)
@@ -72,9 +76,9 @@ internal sealed class LineWrites(HttpCall call, WriteTarget target, TopicMetadat
         while (!_tally.HasFailed && lines.Next() is { } line)
         {
             await SendAsync(lines.Number, line);
-            if (_pending.IsFull)
+            if (_pending.Count >= PendingLinesMax || _pending.Bytes >= PendingBytesMax)
             {
-                await _pending.WaitAsync(_tally);
+                await CountPendingAsync();
 
                 // Lines that fail before they are sent complete no I/O, and must not keep the thread.
                 await Task.Yield();
@@ -85,13 +89,21 @@ internal sealed class LineWrites(HttpCall call, WriteTarget target, TopicMetadat
             }
         }
 
-        await _pending.WaitAsync(_tally);
+        await CountPendingAsync();
         if (_tally.FirstRefusal is { } first)
         {
             call.Refusals.Add(call.Topic, _tally.Refused, first.Error);
         }
 
         await _tally.RespondAsync(call.Context);
+    }
+
+    private async Task CountPendingAsync()
+    {
+        foreach (PendingRecords.Result result in await _pending.WaitAsync())
+        {
+            _tally.Add(result.Number, result.Failure);
+        }
     }
 
     private ValueTask SendAsync(int number, ReadOnlyMemory<byte> line)

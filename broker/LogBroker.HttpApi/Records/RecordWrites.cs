@@ -19,7 +19,7 @@ internal sealed class RecordWrites(HttpCall call, WriteTarget target)
     private static ReadOnlySpan<byte> Whitespace => " \t\r\n"u8;
 
     /// <summary>Writes JSON objects in the form of <see cref="RecordJson"/>, one after the other or in an array.</summary>
-    public static Task WriteJsonAsync(HttpCall call) => WriteAsync(call, static (writes, body) => writes.AddJson(body.Span));
+    public static Task WriteJsonAsync(HttpCall call) => WriteAsync(call, static (writes, body) => writes.AddJson(body));
 
     /// <summary>Writes the body as the value of one record.</summary>
     public static Task WriteRawAsync(HttpCall call) => WriteAsync(call, static (writes, body) => writes.AddRaw(body));
@@ -38,7 +38,7 @@ internal sealed class RecordWrites(HttpCall call, WriteTarget target)
         Add(new ProducerRecord(call.Key, null) { Value = body, Partition = target.Partition, Headers = headers }, default, default);
     }
 
-    private void AddJson(ReadOnlySpan<byte> body)
+    private void AddJson(ReadOnlyMemory<byte> body)
     {
         var parser = new RecordJsonParser
         {
@@ -47,8 +47,8 @@ internal sealed class RecordWrites(HttpCall call, WriteTarget target)
             DecodedKeyRefusal = target.Keys is null ? "its key was decoded; add keySchema=SUBJECT, or read without decode" : null,
             DecodedValueRefusal = target.Values is null ? "its value was decoded; add schema=SUBJECT, or read without decode" : null,
         };
-        ReadOnlySpan<byte> text = body.StartsWith(SavedText.Utf8Mark) ? body[SavedText.Utf8Mark.Length..] : body;
-        if (text.TrimStart(Whitespace).StartsWith((byte)'['))
+        ReadOnlyMemory<byte> text = body.Span.StartsWith(SavedText.Utf8Mark) ? body[SavedText.Utf8Mark.Length..] : body;
+        if (text.Span.TrimStart(Whitespace).StartsWith((byte)'['))
         {
             AddArray(parser, text);
         }
@@ -63,11 +63,11 @@ internal sealed class RecordWrites(HttpCall call, WriteTarget target)
         }
     }
 
-    private void AddArray(RecordJsonParser parser, ReadOnlySpan<byte> array)
+    private void AddArray(RecordJsonParser parser, ReadOnlyMemory<byte> array)
     {
         try
         {
-            var json = new Utf8JsonReader(array, RecordJsonParser.ReaderOptions);
+            var json = new Utf8JsonReader(array.Span, RecordJsonParser.ReaderOptions);
             json.Read();
             while (json.Read() && json.TokenType != JsonTokenType.EndArray)
             {
@@ -85,7 +85,7 @@ internal sealed class RecordWrites(HttpCall call, WriteTarget target)
     }
 
     /// <summary>Objects may span lines, or share one: people indent their JSON, and <c>curl -d</c> removes line ends.</summary>
-    private void AddObjects(RecordJsonParser parser, ReadOnlySpan<byte> rest)
+    private void AddObjects(RecordJsonParser parser, ReadOnlyMemory<byte> rest)
     {
         while (!(rest = rest.TrimStart(Whitespace)).IsEmpty)
         {
@@ -98,20 +98,15 @@ internal sealed class RecordWrites(HttpCall call, WriteTarget target)
         }
     }
 
-    private ProducerRecord ParseNext(RecordJsonParser parser, ref ReadOnlySpan<byte> rest)
+    private ProducerRecord ParseNext(RecordJsonParser parser, ref ReadOnlyMemory<byte> rest)
     {
-        ReadOnlySpan<byte> text = rest;
         try
         {
-            var json = new Utf8JsonReader(rest, RecordJsonParser.ReaderOptions);
-            json.Read();
-            json.Skip();
-            text = rest[..(int)json.BytesConsumed];
-            rest = rest[text.Length..];
-            return parser.Parse(text);
+            return parser.ParseFirst(ref rest);
         }
         catch (Exception e) when (e is JsonException or FormatException or InvalidOperationException)
         {
+            ReadOnlySpan<byte> text = rest.Span;
             int lineEnd = text.IndexOf((byte)'\n');
             string cause = RecordJsonParser.Cause(lineEnd < 0 ? text : text[..lineEnd], e).TrimEnd('.');
             throw new ArgumentException(
@@ -145,14 +140,16 @@ internal sealed class RecordWrites(HttpCall call, WriteTarget target)
 
     private async Task SendAsync()
     {
-        string topic = call.Topic;
         TopicMetadata known = await target.RefreshAsync();
         foreach (int partition in _records.Select(record => record.Partition).OfType<int>())
         {
             OffsetFinder.CheckPartition(known, partition);
         }
 
-        Outcome[] outcomes = await Task.WhenAll(_records.Select(record => ProduceAsync(topic, target.Place(record, known))));
+        // No record waits for another to enter the producer, or their timeouts would add up.
+        var pending = new PendingRecords(call.Api.Session.Producer, call.Topic);
+        await Task.WhenAll(_records.Select((record, index) => pending.SendAsync(index + 1, target.Place(record, known)).AsTask()));
+        Outcome[] outcomes = [.. (await pending.WaitAsync()).Select(Outcome.Of)];
         int first = Array.FindIndex(outcomes, outcome => outcome.Failure is not null);
         if (first < 0)
         {
@@ -174,24 +171,13 @@ internal sealed class RecordWrites(HttpCall call, WriteTarget target)
         await HttpResponses.WriteAsync(call.Context, error.Status, new { Error = message, error.Code, written, Records = outcomes });
     }
 
-    /// <summary>Not cancelled, because only the producer's own result distinguishes "not written" from "outcome unknown".</summary>
-    private async Task<Outcome> ProduceAsync(string topic, ProducerRecord record)
-    {
-        try
-        {
-            ProduceReceipt receipt = await call.Api.Session.Producer.ProduceAsync(topic, record, CancellationToken.None);
-            return new Outcome(receipt.Partition, receipt.Offset, null);
-        }
-        catch (Exception e) when (WriteTarget.FailureOf(e) is { } failure)
-        {
-            return new Outcome(null, null, failure);
-        }
-    }
-
     private sealed record Outcome(int? Partition, long? Offset, [property: JsonIgnore] BrokerError? Failure)
     {
         public string? Error => Failure?.Message;
 
         public string? Code => Failure is null ? null : ErrorCatalogue.Get(Failure.Code).Reason;
+
+        public static Outcome Of(PendingRecords.Result result) =>
+            result.Failure is { } failure ? new(null, null, failure) : new(result.Partition, result.Offset, null);
     }
 }

@@ -67,7 +67,7 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
     {
         try
         {
-            ProducerRecord record = Parser.Parse(line.Span);
+            ProducerRecord record = Parser.Parse(line);
             WarnOfSeconds(record.TimestampMs);
             return template.IsTombstone ? record with { Value = null } : record;
         }
