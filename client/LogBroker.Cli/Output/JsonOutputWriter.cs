@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 
@@ -51,7 +52,9 @@ internal sealed class JsonlOutputWriter(Stream stdout) : OutputWriter
 {
     private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    private readonly Utf8JsonWriter _json = new(stdout, Options);
+    // A writer on stdout itself would flush it for every line.
+    private readonly ArrayBufferWriter<byte> _line = new();
+    private readonly Utf8JsonWriter _json = new(Stream.Null, Options);
 
     public override void Single(OutputRecord record) => Item(record);
 
@@ -61,9 +64,11 @@ internal sealed class JsonlOutputWriter(Stream stdout) : OutputWriter
 
     public override void Item(OutputRecord record)
     {
+        _line.ResetWrittenCount();
+        _json.Reset(_line);
         OutputJson.Write(_json, record);
         _json.Flush();
-        _json.Reset();
+        stdout.Write(_line.WrittenSpan);
         stdout.WriteByte((byte)'\n');
     }
 

@@ -180,6 +180,12 @@ internal sealed class ProduceTally(CommandContext context)
                 { "duplicate", receipt.IsDuplicate },
                 { "timestampMs", receipt.Timestamp.ToUnixTimeMilliseconds() },
             });
+
+            // The input may stay silent for long, as a terminal or a pipe does.
+            if (_acknowledged + _failed == Interlocked.Read(ref _enqueued))
+            {
+                context.Host.Stdout.Flush();
+            }
         }
         catch (IOException)
         {

@@ -45,6 +45,17 @@ public sealed class CliOutputTests
     }
 
     [Fact]
+    public void Jsonl_does_not_flush_for_each_item()
+    {
+        using var pipe = new MemoryStream();
+        using var stdout = new BufferedStream(pipe);
+        new JsonlOutputWriter(stdout).List("topics", [Sample, Sample]);
+        Assert.Equal(0, pipe.Length);
+        stdout.Flush();
+        Assert.Equal(2, pipe.ToArray().Count(b => b == '\n'));
+    }
+
+    [Fact]
     public void Tsv_has_no_header_and_plain_numbers() =>
         Assert.Equal("or\\tders\t2048\t1,2\t\n", Written(OutputFormat.Tsv, o => o.List("topics", [Sample])));
 
