@@ -63,23 +63,29 @@ internal sealed class LoadedSchema
     }
 
     /// <summary>Returns null if records can be written as this Protobuf message, or else the reason.</summary>
-    public string? CheckMessageName(string? messageName) => Try(() => Parsed.CheckMessageName(messageName));
+    public string? CheckMessageName(string? messageName)
+    {
+        try
+        {
+            Parsed.CheckMessageName(messageName);
+            return null;
+        }
+        catch (SchemaMismatchException e)
+        {
+            return e.Message;
+        }
+    }
 
     /// <summary>
     /// Replaces the content of <paramref name="framed"/> with the id and the payload. Returns null, or why it does not fit.
     /// </summary>
-    public string? Encode(ReadOnlyMemory<byte> json, TypeNames types, ArrayBufferWriter<byte> framed) => Try(() =>
-    {
-        framed.ResetWrittenCount();
-        SchemaFrame.WriteId(Id, framed);
-        Parsed.Encode(json.Span, types.Message, framed, types.Branches);
-    });
-
-    private static string? Try(Action action)
+    public string? Encode(ReadOnlyMemory<byte> json, TypeNames types, ArrayBufferWriter<byte> framed)
     {
         try
         {
-            action();
+            framed.ResetWrittenCount();
+            SchemaFrame.WriteId(Id, framed);
+            Parsed.Encode(json.Span, types.Message, framed, types.Branches);
             return null;
         }
         catch (SchemaMismatchException e)

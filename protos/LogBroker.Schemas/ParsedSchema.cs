@@ -139,7 +139,7 @@ public abstract class ParsedSchema
     {
         CheckMessageName(messageName);
         using JsonDocument document = JsonInput.Parse(json);
-        var bytes = new ArrayBufferWriter<byte>(Math.Max(json.Length, 16));
+        var bytes = new ArrayBufferWriter<byte>(Math.Max(json.Length / 2, 16));
         Encode(document.RootElement, messageName, branches, bytes);
         payload.Write(bytes.WrittenSpan);
     }

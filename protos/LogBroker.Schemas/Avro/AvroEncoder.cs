@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
@@ -79,7 +80,7 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps, IR
     };
 
     /// <summary>Puts each member at the position of its field; the last of a name wins. Returns the first name without a field.</summary>
-    private static string? Assign(JsonElement value, AvroType record, JsonElement[] given)
+    private static string? Assign(JsonElement value, AvroType record, Span<JsonElement> given)
     {
         string? unknown = null;
         int next = 0;
@@ -257,7 +258,8 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps, IR
 
     private Mismatch? Record(AvroType type, JsonElement value, int depth)
     {
-        var given = new JsonElement[type.Fields.Length];
+        var few = default(InlineArray16<JsonElement>);
+        Span<JsonElement> given = type.Fields.Length <= 16 ? few[..type.Fields.Length] : new JsonElement[type.Fields.Length];
         string? unknown = Assign(value, type, given);
         _stepsLeft -= value.GetPropertyCount() + (given.Length / 16);
         for (int i = 0; i < given.Length; i++)

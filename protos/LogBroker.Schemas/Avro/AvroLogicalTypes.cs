@@ -91,7 +91,7 @@ internal static class AvroLogicalTypes
 
         byte[] bytes = unscaled.ToByteArray(isBigEndian: true);
         int padding = type.Kind == AvroKind.Fixed ? Math.Clamp(type.Size - bytes.Length, 0, DecimalText.DigitsMax) : 0;
-        return [.. Enumerable.Repeat((byte)(unscaled.Sign < 0 ? 0xff : 0), padding), .. bytes];
+        return padding == 0 ? bytes : [.. Enumerable.Repeat((byte)(unscaled.Sign < 0 ? 0xff : 0), padding), .. bytes];
     }
 
     public static string? Describe(AvroType type) => type.Logical switch
