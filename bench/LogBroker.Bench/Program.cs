@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using LogBroker.Bench.Features;
+using LogBroker.Bench.Interfaces;
 using LogBroker.Bench.Load;
 using LogBroker.Bench.Publish;
 using LogBroker.Bench.Queues;
@@ -41,7 +42,7 @@ var host = new BenchHost
     OtherCommands =
     [
         ReportCommand.Create(), PublishCommand.Create(), LoadCommand.Create(), AbortsCommand.Create(),
-        IdleQueuesCommand.Create(),
+        IdleQueuesCommand.Create(), InterfacesCommand.Create(),
     ],
 };
 return await BenchApp.RunAsync(args, host, interrupted.Token);
