@@ -218,7 +218,6 @@ internal sealed partial class OutgoingBatch
                 source.Fail(failure);
                 break;
             case DeliveryCallback callback:
-                DeferredContinuation.StopDeferring();
                 try
                 {
                     callback(indexed.Delivery.State, failure is null ? ReceiptOf(indexed) : default, failure);

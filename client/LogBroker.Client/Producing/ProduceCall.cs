@@ -218,13 +218,11 @@ internal sealed class ProduceCall
     private async Task ReadAsync()
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var caller = new DeferredContinuation();
         LogBrokerException why;
         try
         {
-            while (await caller.RunDuring(_call.ResponseStream.MoveNext()))
+            while (await _call.ResponseStream.MoveNext().ConfigureAwait(false))
             {
-                using DeferredContinuation.Scope collecting = caller.Collect();
                 HandleMessage(_call.ResponseStream.Current);
                 while (_call.ResponseStream.TryRead(out ProduceReply more))
                 {
@@ -239,7 +237,6 @@ internal sealed class ProduceCall
             why = Translate(e);
         }
 
-        caller.QueueDeferred();
         End(why);
     }
 

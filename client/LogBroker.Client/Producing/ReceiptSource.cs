@@ -7,7 +7,7 @@ namespace LogBroker.Client;
 /// The result of an awaited record. Instances are pooled, so waiting allocates nothing in steady state. The batch or the caller's
 /// cancellation completes it, once. A cancelled one is left to the garbage collector, because its batch still refers to it.
 /// </summary>
-internal sealed class ReceiptSource : IValueTaskSource<ProduceReceipt>, IThreadPoolWorkItem
+internal sealed class ReceiptSource : IValueTaskSource<ProduceReceipt>
 {
     private const int PooledMax = 4096;
     private const int Pending = 0;
@@ -17,8 +17,7 @@ internal sealed class ReceiptSource : IValueTaskSource<ProduceReceipt>, IThreadP
     private static readonly ConcurrentQueue<ReceiptSource> Pool = new();
     private static int _pooled;
 
-    private ManualResetValueTaskSourceCore<ProduceReceipt> _core;
-    private (Action<object?> Run, object? State) _continuation;
+    private ManualResetValueTaskSourceCore<ProduceReceipt> _core = new() { RunContinuationsAsynchronously = true };
     private CancellationTokenRegistration _registration;
     private CancellationToken _cancellation;
     private int _state;
@@ -93,28 +92,8 @@ internal sealed class ReceiptSource : IValueTaskSource<ProduceReceipt>, IThreadP
     ValueTaskSourceStatus IValueTaskSource<ProduceReceipt>.GetStatus(short token) => _core.GetStatus(token);
 
     void IValueTaskSource<ProduceReceipt>.OnCompleted(
-        Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags)
-    {
-        bool needsContext = (flags & ValueTaskSourceOnCompletedFlags.FlowExecutionContext) != 0
-            || SynchronizationContext.Current is not null
-            || TaskScheduler.Current != TaskScheduler.Default;
-        _core.RunContinuationsAsynchronously = needsContext;
-        if (needsContext)
-        {
-            _core.OnCompleted(continuation, state, token, flags);
-            return;
-        }
-
-        _continuation = (continuation, state);
-        _core.OnCompleted(static source => DeferredContinuation.Schedule((ReceiptSource)source!), this, token, default);
-    }
-
-    void IThreadPoolWorkItem.Execute()
-    {
-        (Action<object?> run, object? state) = _continuation;
-        _continuation = default;
-        run(state);
-    }
+        Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+        _core.OnCompleted(continuation, state, token, flags);
 
     private void CancelByCaller()
     {

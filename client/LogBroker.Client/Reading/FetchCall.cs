@@ -163,31 +163,11 @@ internal sealed class FetchCall(Fetcher fetcher, FetchedPartHandler handler, str
 
     private async Task ReceiveAsync(IAsyncStreamReader<List<FetchedPart>> responses)
     {
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var reader = new DeferredContinuation();
-        try
+        while (await responses.MoveNext().ConfigureAwait(false))
         {
-            while (await reader.RunDuring(responses.MoveNext()))
-            {
-                ReceiveSpan.Report(_calls, server, responses.Current, _hangDetector.Since);
-                _hangDetector.Reset();
-                Task handling;
-                using (reader.Collect())
-                {
-                    handling = HandlePartsAsync(responses.Current);
-                }
-
-                if (!handling.IsCompleted)
-                {
-                    reader.QueueDeferred();
-                }
-
-                await handling.ConfigureAwait(false);
-            }
-        }
-        finally
-        {
-            reader.QueueDeferred();
+            ReceiveSpan.Report(_calls, server, responses.Current, _hangDetector.Since);
+            _hangDetector.Reset();
+            await HandlePartsAsync(responses.Current).ConfigureAwait(false);
         }
     }
 

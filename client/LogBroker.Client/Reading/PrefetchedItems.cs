@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 
 namespace LogBroker.Client;
@@ -7,8 +6,7 @@ namespace LogBroker.Client;
 internal sealed class PrefetchedItems(long prefetchBytes)
 {
     private readonly PrefetchBudget _budget = new(prefetchBytes);
-    private readonly Channel<PrefetchedItem> _items =
-        Channel.CreateUnbounded<PrefetchedItem>(new UnboundedChannelOptions { SingleReader = true, AllowSynchronousContinuations = true });
+    private readonly Channel<PrefetchedItem> _items = Channel.CreateUnbounded<PrefetchedItem>(new() { SingleReader = true });
 
     /// <summary>The bytes of the parts and decompressed batches that were added and not released.</summary>
     public long Bytes => _budget.Held;
@@ -20,18 +18,7 @@ internal sealed class PrefetchedItems(long prefetchBytes)
     public bool TryRead(out PrefetchedItem item) => _items.Reader.TryRead(out item);
 
     /// <summary>Waits for an item; false after <see cref="Close"/>. The caller never continues inside the code that added it.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<bool> WaitToReadAsync(CancellationToken cancellation)
-    {
-        try
-        {
-            return await _items.Reader.WaitToReadAsync(cancellation).ConfigureAwait(false);
-        }
-        finally
-        {
-            await DeferredContinuation.Yield();
-        }
-    }
+    public ValueTask<bool> WaitToReadAsync(CancellationToken cancellation) => _items.Reader.WaitToReadAsync(cancellation);
 
     /// <summary>Completes when more may be fetched.</summary>
     public ValueTask WaitForSpaceAsync(CancellationToken cancellation) => _budget.WaitAsync(cancellation);

@@ -50,12 +50,7 @@ internal sealed class LookupStream
         // On a busy stream, the hop to the thread pool lets the requests of other partitions share the write.
         _queued.Set(inline: !_sent.Reader.TryPeek(out _));
         Task<TableStreamGetResponse?> responded = pending.Task.WaitAsync(timeout, _clock, attempts.Cancellation);
-        if (!responded.IsCompleted)
-        {
-            await ((Task)responded).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await DeferredContinuation.Yield();
-        }
-
+        await ((Task)responded).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (responded.IsFaulted)
         {
             StopTakingRequests();
@@ -87,15 +82,13 @@ internal sealed class LookupStream
         // The stream outlives the look-up that opens it, and its trace.
         Activity.Current = null;
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var caller = new DeferredContinuation();
         try
         {
             using AsyncDuplexStreamingCall<TableGetRequest, TableStreamGetResponse> call =
                 channels.For(server, ChannelUse.Control).Duplex(TableMethods.StreamGet, channels.StreamOptions(_end.Token));
             _ = SendAsync(call.RequestStream);
-            while (await caller.RunDuring(call.ResponseStream.MoveNext()) && _sent.Reader.TryRead(out Pending? pending))
+            while (await call.ResponseStream.MoveNext().ConfigureAwait(false) && _sent.Reader.TryRead(out Pending? pending))
             {
-                using DeferredContinuation.Scope collecting = caller.Collect();
                 pending.SetResult(call.ResponseStream.Current);
             }
         }
@@ -148,7 +141,8 @@ internal sealed class LookupStream
         }
     }
 
-    private sealed class Pending(TableGetRequest request) : TaskCompletionSource<TableStreamGetResponse?>
+    private sealed class Pending(TableGetRequest request)
+        : TaskCompletionSource<TableStreamGetResponse?>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public TableGetRequest Request => request;
     }

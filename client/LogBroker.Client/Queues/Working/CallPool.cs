@@ -59,7 +59,7 @@ internal sealed class CallPool(TimeProvider clock, HandlerOptions options, Actio
             FindStarved(now);
             if (StartsCalls)
             {
-                StartSlot(isInReceiveLoop: false); // after a pause that was shorter than a tick, and for starved queues
+                StartSlot(); // after a pause that was shorter than a tick, and for starved queues
             }
         }
     }
@@ -94,7 +94,7 @@ internal sealed class CallPool(TimeProvider clock, HandlerOptions options, Actio
     /// <summary>
     /// Starts one more slot. That starts the next one, so short calls do not wake more threads than they can use. Called under the lock.
     /// </summary>
-    public void StartSlot(bool isInReceiveLoop)
+    public void StartSlot()
     {
         if (_isSlotStarting || _slots.Count - _idleSlots.Count - _waiting == options.Concurrency)
         {
@@ -113,7 +113,7 @@ internal sealed class CallPool(TimeProvider clock, HandlerOptions options, Actio
         }
 
         _isSlotStarting = true;
-        _ = RunSlotAsync(slot, isInReceiveLoop);
+        _ = RunSlotAsync(slot);
     }
 
     private bool HasUnstarted()
@@ -165,17 +165,10 @@ internal sealed class CallPool(TimeProvider clock, HandlerOptions options, Actio
         }
     }
 
-    private async Task RunSlotAsync(CallSlot slot, bool isInReceiveLoop)
+    private async Task RunSlotAsync(CallSlot slot)
     {
-        if (isInReceiveLoop)
-        {
-            await DeferredContinuation.Yield();
-        }
-        else
-        {
-            // The pool's global queue, so that work which is waiting there goes first.
-            await Task.Yield();
-        }
+        // The pool's global queue, so that work which is waiting there goes first.
+        await Task.Yield();
 
         Action<CallSlot> onWaiting = OnWaiting;
         for (Disposition? result = null; MoveNext(slot, result);)
@@ -204,7 +197,7 @@ internal sealed class CallPool(TimeProvider clock, HandlerOptions options, Actio
             slot.Queue!.OnWaiting(slot, now - slot.StartedAt);
             if (StartsCalls)
             {
-                StartSlot(isInReceiveLoop: false);
+                StartSlot();
             }
         }
     }
@@ -232,7 +225,7 @@ internal sealed class CallPool(TimeProvider clock, HandlerOptions options, Actio
 
             if (StartsCalls)
             {
-                StartSlot(isInReceiveLoop: false);
+                StartSlot();
             }
 
             return hasNext;

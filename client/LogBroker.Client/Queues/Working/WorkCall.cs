@@ -67,7 +67,11 @@ internal sealed class WorkCall(BrokerCalls calls, WorkerState state, WorkerRoute
             using AsyncDuplexStreamingCall<WorkRequest, WorkMessage> call =
                 calls.Channels.For(server, ChannelUse.Fetch).Duplex(WorkMessage.Work, calls.Channels.StreamOptions(_closed.Token));
             _ = SendAsync(call.RequestStream, open);
-            await ReceiveAsync(call.ResponseStream).ConfigureAwait(false);
+            while (await call.ResponseStream.MoveNext().ConfigureAwait(false))
+            {
+                OnResponse(call.ResponseStream.Current);
+            }
+
             routes.OnStreamFailed(this, new ServerUnreachableException($"{server} ended the work stream") { Endpoint = server });
         }
         catch (Exception e)
@@ -133,26 +137,6 @@ internal sealed class WorkCall(BrokerCalls calls, WorkerState state, WorkerRoute
             }
 
             return request;
-        }
-    }
-
-    private async Task ReceiveAsync(IAsyncStreamReader<WorkMessage> responses)
-    {
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var handler = new DeferredContinuation();
-        try
-        {
-            while (await handler.RunDuring(responses.MoveNext()))
-            {
-                using (handler.Collect())
-                {
-                    OnResponse(responses.Current);
-                }
-            }
-        }
-        finally
-        {
-            handler.QueueDeferred();
         }
     }
 

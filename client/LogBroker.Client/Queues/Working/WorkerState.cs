@@ -68,7 +68,7 @@ internal sealed class WorkerState(BrokerCalls calls, string queue, HandlerOption
                     _unstarted.GiveBack(delivery);
                 }
 
-                pool.StartSlot(isInReceiveLoop: true);
+                pool.StartSlot();
             }
 
             Flush();
