@@ -14,16 +14,13 @@ namespace LogBroker.Rpc.Server;
 /// </summary>
 internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall call) : PipeWriter, IHttpResponseBodyFeature, ISocketOutput
 {
-    /// <summary>On a plaintext direct connection copying a message up to this size is cheaper than another system call.</summary>
-    private const int CopiedBytesMax = 16 * 1024;
-
     private PipeWriter _output = body.Writer;
     private DirectConnection? _direct;
     private Func<PipeWriter, CancellationToken, ValueTask>? _deferredBody;
     private bool _isWithinMessage;
 
     /// <summary>A larger message is written in pieces; see <see cref="DeferBody"/>.</summary>
-    public int WholeMessageBytesMax => PlainSocket is null ? GrpcServer.BufferedBytesMax : CopiedBytesMax;
+    public int WholeMessageBytesMax => PlainSocket is null ? GrpcServer.BufferedBytesMax : ISocketOutput.CopiedBytesMax;
 
     public SafeHandle? PlainSocket => _direct?.PlainSocket;
 

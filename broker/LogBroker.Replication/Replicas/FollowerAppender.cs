@@ -21,9 +21,6 @@ internal sealed class FollowerAppender(
     PeerFaults faults,
     FetchPace pace)
 {
-    /// <summary>After more bytes the next fetch does not wait for their flush, so that network and disk work at the same time.</summary>
-    private const int DeferredFetchBytesMax = 8 * 1024;
-
     private static readonly EpochRow[] NoMarkers = [];
 
     private readonly bool _wasStale = StaleLogs.Contains(replica.Env.Logs.State, replica.Id);
@@ -141,9 +138,11 @@ internal sealed class FollowerAppender(
         replica.Core.AcceptsDeferredWatermark = !reads.HasServedAsFollower && !replica.Hooks.ReadCommittedRecords;
         Offset end = outcome.Position.Offset;
         bool hasMarker = markers.Length > before.Length;
-        bool isSmall = entries.Length <= DeferredFetchBytesMax;
+
+        // After more bytes the next fetch does not wait for their flush, so that network and disk work at the same time.
+        bool isTiny = entries.Length <= LogEnvironment.TinyAppendBytesMax;
         replica.Core.EntriesAppended(
-            result, hasMarker ? [.. markers.Skip(before.Length)] : NoMarkers, end, isRefused: outcome.Error is not null, isSmall);
+            result, hasMarker ? [.. markers.Skip(before.Length)] : NoMarkers, end, isRefused: outcome.Error is not null, isTiny);
         lag.OnResponse(result.HighWatermark);
         consistency.OnEntries(entries.Span);
         replica.Env.Metrics.ReplicatedBytes.Add(entries.Length);

@@ -18,8 +18,6 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
     /// <summary>A follower that lags by more bytes than this is in catch-up mode too. Estimated from the records sent last.</summary>
     private const long CatchUpBytes = 16 * 1024 * 1024;
 
-    private const int JustAppendedBytesMax = 8 * 1024;
-
     private (LogPosition After, LogSlice Entries)? _justAppended;
     private bool _isColdReading;
     private long _recordBytes;
@@ -39,12 +37,12 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
     }
 
     /// <summary>
-    /// Keeps a small append until the end of this poll, if a follower waits for exactly that. It then need not be read back from the log.
+    /// Keeps a tiny append until the end of this poll, if a follower waits for exactly that. It then need not be read back from the log.
     /// </summary>
     public void OnAppended(LogPosition before, Offset end, ReadOnlySpan<Memory<byte>> batches, int bytes)
     {
         _justAppended = null;
-        if (bytes > JustAppendedBytesMax || !IsAwaited(before))
+        if (bytes > LogEnvironment.TinyAppendBytesMax || !IsAwaited(before))
         {
             return;
         }

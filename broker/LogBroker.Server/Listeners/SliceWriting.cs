@@ -15,9 +15,6 @@ internal static class SliceWriting
     /// <summary>Bytes per copy.</summary>
     public const int ChunkBytesMax = 64 * 1024;
 
-    /// <summary>A smaller slice is copied, and goes out with its header in one system call.</summary>
-    private const int ZeroCopyBytesMin = 16 * 1024;
-
     /// <summary>.NET can wait for a socket to become writable only by sending, so this many bytes are copied and sent.</summary>
     private const int SocketWaitBytes = 256;
 
@@ -36,7 +33,7 @@ internal static class SliceWriting
     /// </summary>
     public static async ValueTask WriteAsync(LogSlice slice, PipeWriter output, CancellationToken cancellationToken)
     {
-        if (slice.Length >= ZeroCopyBytesMin && output is ISocketOutput { PlainSocket: { } socket })
+        if (slice.Length > ISocketOutput.CopiedBytesMax && output is ISocketOutput { PlainSocket: { } socket })
         {
             await SendAsync(slice, socket, output, cancellationToken);
             return;

@@ -11,9 +11,6 @@ public sealed class SmallLane : IWorker, IDisposable
     /// <summary>Additional threads that sync the files of one group commit.</summary>
     private const int SyncThreads = 3;
 
-    /// <summary>A flush of at most this many bytes always joins the next group commit.</summary>
-    private const int TinyBytesMax = 8 * 1024;
-
     /// <summary>New files go to the bulk lane until it has this many logs. Thousands are synced several times faster in a group.</summary>
     private const int BulkLogsMax = 256;
 
@@ -167,7 +164,7 @@ public sealed class SmallLane : IWorker, IDisposable
             {
                 PartitionLog log = _requested[i];
                 long bytes = log.Flush.UnflushedBytes;
-                if (bytes <= TinyBytesMax || bytes > _env.SmallFlushBytesMax)
+                if (bytes <= LogEnvironment.TinyAppendBytesMax || bytes > _env.SmallFlushBytesMax)
                 {
                     _taken.Add(log); // one that has grown large only passes through
                 }

@@ -9,6 +9,12 @@ public sealed class LogEnvironment
     /// <summary>The default limit on open segment files.</summary>
     public const int OpenFilesMaxDefault = 1024;
 
+    /// <summary>
+    /// Up to this size an append costs the same whatever its bytes. So it always joins the next group commit, its leader sends it without
+    /// reading it back, and a follower reports it only after the flush.
+    /// </summary>
+    public const int TinyAppendBytesMax = 8 * 1024;
+
     private int _hasReportedCachedScrubbing;
 
     /// <summary>Creates the environment.</summary>
