@@ -46,6 +46,28 @@ public sealed class RepairTests
         AssertIsRepaired(script);
     }
 
+    /// <summary>No consumer reads, and a follower reports no bad batch, so only the leader's own check can find it.</summary>
+    [Theory]
+    [InlineData(12)]
+    [InlineData(23)]
+    public void ALeaderFindsItsDamageWhenItSendsAnOldOrTheNewestBatch(int record)
+    {
+        using var script = Start(3, [1, 2, 3]);
+        script.Script.Request(b => b.TransferLeader(T, new NodeId(1), default));
+        script.UntilInSync(1, 2, 3);
+        script.Node(3).Kill(LossMode.KeepAll);
+        script.Write(12);
+        script.Damage(1, record);
+        string directory = script.Replica(1, T)!.Log.Directory;
+        bool IsDamaged() => SimSegment.AllOf(script.Node(1), directory).Any(segment => segment.IsDamaged);
+        Assert.True(IsDamaged());
+
+        script.Node(3).Start();
+        script.UntilInSync(1, 2, 3);
+        Assert.False(IsDamaged());
+        script.AssertServes(0, 24);
+    }
+
     [Fact]
     public void ANewDiskGetsEveryRecordFromTwoDamagedReplicas()
     {
