@@ -108,6 +108,8 @@ internal sealed class ProduceTally(CommandContext context)
             {
                 Write(receipt);
             }
+
+            FlushReceiptsIfIdle();
         }
     }
 
@@ -122,6 +124,8 @@ internal sealed class ProduceTally(CommandContext context)
                 _failure = error;
                 _failedRecord = number;
             }
+
+            FlushReceiptsIfIdle();
         }
 
         if (IsRecordError(error))
@@ -166,6 +170,22 @@ internal sealed class ProduceTally(CommandContext context)
         error.Reason is ErrorCode.RecordTooLarge or ErrorCode.InvalidTimestamp or ErrorCode.RecordWithoutKey or ErrorCode.InvalidArgument
             or ErrorCode.InvalidRecord;
 
+    /// <summary>The input may stay silent for long, as a terminal or a pipe does.</summary>
+    private void FlushReceiptsIfIdle()
+    {
+        try
+        {
+            if (_writesReceipts && _acknowledged + _failed == Interlocked.Read(ref _enqueued))
+            {
+                context.Host.Stdout.Flush();
+            }
+        }
+        catch (IOException)
+        {
+            // The reader of the receipts closed the pipe.
+        }
+    }
+
     private void Write(in ProduceReceipt receipt)
     {
         try
@@ -180,12 +200,6 @@ internal sealed class ProduceTally(CommandContext context)
                 { "duplicate", receipt.IsDuplicate },
                 { "timestampMs", receipt.Timestamp.ToUnixTimeMilliseconds() },
             });
-
-            // The input may stay silent for long, as a terminal or a pipe does.
-            if (_acknowledged + _failed == Interlocked.Read(ref _enqueued))
-            {
-                context.Host.Stdout.Flush();
-            }
         }
         catch (IOException)
         {

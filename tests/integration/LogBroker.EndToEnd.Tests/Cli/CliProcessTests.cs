@@ -49,6 +49,18 @@ public sealed partial class CliProcessTests(CliBroker broker)
         Assert.Equal(Enumerable.Range(0, acknowledged).Select(i => "record " + i), consumed);
     }
 
+    [Fact]
+    public async Task A_receipt_is_printed_while_the_input_stays_silent()
+    {
+        string topic = await broker.NewTopic();
+        using var directory = new TestDirectory();
+        string input = directory.File("input");
+        await File.WriteAllTextAsync(input, "record\n");
+        await using ProgramRun producer = Start("produce", topic, input, "--follow", "-o", "jsonl");
+        await producer.WaitForOutputAsync(line => line.Contains("\"offset\":0", StringComparison.Ordinal), Deadline);
+        Assert.False(producer.HasExited);
+    }
+
     [Theory]
     [InlineData("consume \"$1\" | head -n 1")]
     [InlineData("consume \"$1\" --follow | head -n 1")]
