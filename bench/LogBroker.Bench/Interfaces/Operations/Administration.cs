@@ -14,18 +14,6 @@ internal sealed class Administration(Node node, Samples samples)
     private const string Describe = "topic: describe";
     private const string Retention = "retention.ms";
     private const long WeekMs = 7 * 24 * 3_600_000;
-    private const sbyte Any = 1;
-
-    private static readonly DescribeAclsRequest AllAcls = new()
-    {
-        ResourceTypeFilter = Any,
-        ResourceNameFilter = null,
-        PatternTypeFilter = Any,
-        PrincipalFilter = null,
-        HostFilter = null,
-        Operation = Any,
-        PermissionType = Any,
-    };
 
     private int _created;
     private long _retentionMs = WeekMs;
@@ -73,13 +61,14 @@ internal sealed class Administration(Node node, Samples samples)
             [Interface.Cli] = () => node.Cli.LinesAsync("cluster health -o jsonl"),
             [Interface.Console] = async () => (await node.Console.GetAsync("cluster")).GetProperty("nodes").GetArrayLength(),
         },
+
+        // Kafka's protocol lists no ACLs on a node without authentication.
         new Query("ACL: list 1,000", Samples.Many)
         {
             Sibling = List,
             Setup = () => node.Sdk.Access.CreateRulesAsync(Enumerable.Range(0, Samples.Many)
                 .Select(number => new AccessRule($"User:{number}", AccessOperation.Read, AccessResource.Topic, $"many-{number}"))),
             [Interface.Sdk] = async () => (await node.Sdk.Access.ListRulesAsync()).Count,
-            [Interface.Kafka] = async () => (await node.Kafka.RequestAsync<DescribeAclsResponse>(AllAcls, 2)).Resources.Length,
             [Interface.Cli] = () => node.Cli.LinesAsync("acl list"),
             [Interface.Console] = async () => (await node.Console.GetAsync("acls")).GetArrayLength(),
         },
