@@ -19,7 +19,12 @@ internal sealed record SettingsPlan(IReadOnlyList<string> Deletions, IReadOnlyLi
     /// <param name="ct">Cancels the plan.</param>
     public static Task<SettingsPlan> OfTopicAsync(
         LogBrokerClient client, TopicDescription before, TopicDescription after, CancellationToken ct) =>
-        OfTopicsAsync(new PlanLookups(client, ct), [(before, new TopicSettings(after.Config))]);
+        OfTopicAsync(client, before, after, new ListedQueues(), ct);
+
+    /// <summary>The same for one of many topics, which share the list of queues.</summary>
+    public static Task<SettingsPlan> OfTopicAsync(
+        LogBrokerClient client, TopicDescription before, TopicDescription after, ListedQueues queues, CancellationToken ct) =>
+        OfTopicsAsync(new PlanLookups(client, ct), queues, [(before, new TopicSettings(after.Config))]);
 
     /// <param name="client">Counts the records.</param>
     /// <param name="update">The broker's response to the change with validateOnly.</param>
@@ -40,7 +45,7 @@ internal sealed record SettingsPlan(IReadOnlyList<string> Deletions, IReadOnlyLi
             return new SettingsPlan(expiring, [$"the effect on the records of the topics is unknown: {listed.Failure}"]);
         }
 
-        SettingsPlan plan = await OfTopicsAsync(lookups,
+        SettingsPlan plan = await OfTopicsAsync(lookups, new ListedQueues(),
         [
             .. from change in update.Topics
                join topic in topics on change.Topic equals topic.Name
@@ -67,11 +72,12 @@ internal sealed record SettingsPlan(IReadOnlyList<string> Deletions, IReadOnlyLi
         return isLower ? $"{what} for {SettingsChange.Duration(ms)}" : null;
     }
 
-    private static async Task<SettingsPlan> OfTopicsAsync(PlanLookups lookups, (TopicDescription Topic, TopicSettings After)[] topics)
+    private static async Task<SettingsPlan> OfTopicsAsync(
+        PlanLookups lookups, ListedQueues listed, (TopicDescription Topic, TopicSettings After)[] topics)
     {
         SettingsChange[] changes = [.. topics.Select(one => new SettingsChange(one.Topic.Name, new(one.Topic.Config), one.After))];
         Task<Lookup<QueueDefinition[]>> findingQueues = changes.Any(change => change.MayAffectQueues)
-            ? lookups.QueuesAsync()
+            ? listed.GetAsync(lookups)
             : Task.FromResult(new Lookup<QueueDefinition[]>([], null));
         Task<NodeConditions> findingNodes = changes.Any(change => change.LowersRetention || change.RaisesInSyncReplicas)
             ? NodeConditions.FetchAsync(lookups)

@@ -14,6 +14,7 @@ internal sealed class TopicPlanner(LogBrokerClient client, ClusterPlan plan, Pru
 {
     private readonly HashSet<string> _configured = [];
     private readonly Dictionary<string, FileTopic> _createdByFoldedName = [];
+    private readonly ListedQueues _queues = new();
 
     /// <summary>The topics whose settings change. Their steps report what the new defaults delete of them, too.</summary>
     public IReadOnlySet<string> Configured => _configured;
@@ -184,7 +185,7 @@ internal sealed class TopicPlanner(LogBrokerClient client, ClusterPlan plan, Pru
         _configured.Add(topic.Name);
         plan.Add(new PlanStep(PlanStage.ConfigureTopics, [change], ct => client.Topics.UpdateAsync(topic.Name, set, unset, false, ct))
         {
-            Validate = async ct => plan.AddEffects(await SettingsPlan.OfTopicAsync(client, current, await PreviewAsync(ct), ct)),
+            Validate = async ct => plan.AddEffects(await SettingsPlan.OfTopicAsync(client, current, await PreviewAsync(ct), _queues, ct)),
             Line = topic.Line,
             Settings = topic.Config,
         });
