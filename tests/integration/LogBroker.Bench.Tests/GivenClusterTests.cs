@@ -24,7 +24,8 @@ public sealed class GivenClusterTests : IAsyncDisposable
     [Fact]
     public void Scenarios_that_need_control_of_the_brokers_are_skipped_with_a_notice()
     {
-        RunPlan plan = RunPlan.Create(new RunOptions { Full = true }, [Cluster("127.0.0.1:9")]);
+        var options = new RunOptions { Full = true, LogBrokerCluster = "127.0.0.1:9" };
+        RunPlan plan = RunPlan.Create(options, [Cluster(options.LogBrokerCluster)]);
 
         Assert.Contains(DefaultsScenarios.Keyed, plan.Scenarios);
         Assert.All(plan.Scenarios, s => Assert.True(s is { Nodes: 1, Restart: RestartKind.None }, s.Name));
