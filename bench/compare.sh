@@ -12,7 +12,7 @@ Usage: bench/compare.sh [--quick | --full] [OPTION...]
 Runs LogBroker and Kafka in turn, and writes an HTML report. Without options it takes about 10 minutes.
 
   --quick                        three scenarios, one short round: about 3 minutes
-  --full                         the published workloads in three rounds: about 50 minutes on two cores
+  --full                         the published workloads in three rounds: about 40 minutes on two cores
   --cloud-disk                   also runs what depends on the disk on a model of a cloud volume; needs root and 16 GB of memory
   --resume [FILE]                continues a run; without FILE, the newest in artifacts/bench
 
