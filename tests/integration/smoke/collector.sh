@@ -30,7 +30,7 @@ pass "the guide's commands print what it shows"
   echo '@version: current'
   block conf | sed "s|/var/log/app.log|$work/app.log|; s|localhost:7080|$http|"
 } > "$work/syslog-ng.conf"
-: > "$work/app.log"
+touch "$work/app.log" "$work/syslog-ng.err"
 unpacked=$tools/syslog-ng-mod-http/usr
 libraries=("$unpacked"/lib/syslog-ng "$unpacked"/lib/*-linux-gnu)
 modules=("$unpacked"/lib/syslog-ng/*/ /usr/lib/syslog-ng/*/)
