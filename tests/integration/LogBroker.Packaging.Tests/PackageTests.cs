@@ -99,7 +99,14 @@ public sealed class PackageTests(PackagesFixture packages)
     public void The_tool_package_is_portable()
     {
         using var package = Open("logbroker");
-        Assert.DoesNotContain(package.Entries, entry => entry.FullName.Contains(".so", StringComparison.Ordinal));
+
+        // Its only native library is that of topic export, and every platform has one.
+        ZipArchiveEntry[] native = [.. package.Entries.Where(entry =>
+            entry.FullName.Contains(".so", StringComparison.Ordinal) || entry.FullName.Contains("/native/", StringComparison.Ordinal))];
+        Assert.All(native, entry => Assert.StartsWith("ParquetSharpNative.", entry.Name, StringComparison.Ordinal));
+        Assert.Equal(
+            ["linux-arm64", "linux-x64", "osx-arm64", "osx-x64", "win-arm64", "win-x64"],
+            native.Select(entry => entry.FullName.Split('/')[^3]).Order(StringComparer.Ordinal));
         Assert.Contains(package.Entries, entry => entry.FullName.EndsWith("/logbroker.dll", StringComparison.Ordinal));
         Assert.Contains("DotnetTool", Specification(package).ToString(), StringComparison.Ordinal);
     }
