@@ -108,6 +108,9 @@ public sealed class AccessTests(Chromium browser, SecuredCluster cluster)
 
         await tab.CheckLayoutAsync("user");
         await tab.AuditAsync();
+
+        // Other tests need a viewer who may write to no topic.
+        Assert.Single(await cluster.Admin.Access.DeleteRulesAsync(new AccessRuleFilter { Principal = "User:*" }, Cancellation));
     }
 
     [HeavyFact]
