@@ -81,7 +81,7 @@ public class PeerLinkBenchmarks
         new Offset(123_000), 17, HasVotingRights: true, wantsItems));
 
     private static PartitionMessage Answer(LogSlice? items) => new(Partition, new DirectoryId(Guid.NewGuid()), new FetchResult(
-        new Epoch(7), FetchOutcome.Items, new LogPosition(new Epoch(7), new Offset(123_456)), new DirectoryId(Guid.NewGuid()),
+        new Epoch(7), FetchOutcome.Entries, new LogPosition(new Epoch(7), new Offset(123_456)), new DirectoryId(Guid.NewGuid()),
         default, 17, new Offset(123_000), Offset.Zero, false, new NodeId(2)))
     { Entries = items };
 

@@ -6,9 +6,9 @@ namespace LogBroker.Archive;
 /// <summary>The gauges of the archived and backed-up partitions that this node leads.</summary>
 internal static class ArchiveGauges
 {
-    public static void Observe(Meter meter, NodeLeaders led, ChainReader reader)
+    public static void Observe(Meter meter, NodeLeaders leaders, ChainReader reader)
     {
-        IEnumerable<Measurement<long>> ByTopic(Func<IEnumerable<PartitionArchive>, long> value) => led.All.Select(work => work.Status())
+        IEnumerable<Measurement<long>> ByTopic(Func<IEnumerable<PartitionArchive>, long> value) => leaders.All.Select(work => work.Status())
             .GroupBy(status => status.Topic)
             .Select(topic => new Measurement<long>(value(topic), new KeyValuePair<string, object?>("topic", topic.Key)));
 

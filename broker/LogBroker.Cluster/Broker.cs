@@ -118,8 +118,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var groupLags = new GroupLags(self, peers, metrics, threads, cluster, _coordinators);
         Groups = groups;
         _messages.On<OffsetsTopicRequest>((_, _) => threads.Start(() => offsetsTopic.Create(CancellationToken.None)));
-        _messages.On<PartitionEndsQuery>(groupLags.OnEndOffsetsRequest);
-        _messages.On<PartitionEndsReport>(groupLags.OnEndOffsetsResponse);
+        _messages.On<PartitionOffsetsQuery>(groupLags.OnEndOffsetsRequest);
+        _messages.On<PartitionOffsetsReport>(groupLags.OnEndOffsetsResponse);
 
         // Transactions.
         CoordinatorTopic transactionsTopic = TopicOf(TransactionsTopic.Plan(settings.Transactions, settings.Groups));
@@ -272,7 +272,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
     public ClusterId ClusterId => _directory.Meta.ClusterId;
 
-    public bool IsFormed => Cluster.MetadataIfBootstrapped is not null;
+    public bool IsBootstrapped => Cluster.MetadataIfBootstrapped is not null;
 
     public BrokerError? NotReady => Cluster.NotReady;
 
@@ -316,7 +316,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     /// <summary>Starts all components. Returns null when the broker is serving or taking part in its cluster, else the error.</summary>
     internal async Task<BrokerError?> Start(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
-        bool isMember = _directory.Meta.IsFormed; // a node that joins later opens the metadata log when it joins
+        bool isMember = _directory.Meta.IsBootstrapped; // a node that joins later opens the metadata log when it joins
         if (!_env.Self.IsStandalone)
         {
             _env.Peers.Start(

@@ -187,7 +187,7 @@ internal sealed class BrokerStart
     private static void LogOpened(DataDirectory directory, ILogger log)
     {
         MetaFile meta = directory.Meta;
-        string cluster = meta.IsFormed || meta.IsSingleNode ? meta.ClusterId.ToString() : "not formed yet";
+        string cluster = meta.IsBootstrapped || meta.IsSingleNode ? meta.ClusterId.ToString() : "not formed yet";
         BrokerLog.Opened(log, directory.Path, cluster, meta.NodeId.Value, directory.WasCleanShutdown);
         if (!directory.WasCleanShutdown)
         {

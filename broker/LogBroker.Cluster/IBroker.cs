@@ -15,7 +15,7 @@ public interface IBroker
     ClusterId ClusterId { get; }
 
     /// <summary>False while the node waits for the cluster bootstrap.</summary>
-    bool IsFormed { get; }
+    bool IsBootstrapped { get; }
 
     /// <summary>An error until the node has caught up with the metadata and can tell whether a topic exists; then null.</summary>
     BrokerError? NotReady { get; }

@@ -8,9 +8,9 @@ namespace LogBroker.Raft;
 /// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 /// <param name="self">The candidate.</param>
-/// <param name="lists">The voter sets of the candidate's last epoch marker.</param>
+/// <param name="voterSets">The voter sets of the candidate's last epoch marker.</param>
 /// <param name="mayRollBack">True when the old voter set alone can elect it (R34).</param>
-internal sealed class Ballot(NodeId self, VoterLists lists, bool mayRollBack)
+internal sealed class Ballot(NodeId self, VoterSets voterSets, bool mayRollBack)
 {
     private readonly List<NodeId> _grants = [];
     private readonly List<NodeId> _grantsWithoutDoubt = [];
@@ -19,17 +19,17 @@ internal sealed class Ballot(NodeId self, VoterLists lists, bool mayRollBack)
     public bool IsRenewal { get; init; }
 
     /// <summary>The voter sets that a leader wants for its next epoch; null to keep those of the last marker.</summary>
-    public VoterLists? Plan { get; init; }
+    public VoterSets? Plan { get; init; }
 
     /// <summary>R32: the candidate and a majority of each voter set agree. A plan for the old set needs only that set (R34).</summary>
     public bool IsWon => HasBothMajorities || (IsWonByOldSet && IsPlanTheOldSet);
 
     /// <summary>R34: the candidate may lead with the old voter set alone.</summary>
-    public bool IsWonByOldSet => mayRollBack && HasMajorityOf(lists.Voters);
+    public bool IsWonByOldSet => mayRollBack && HasMajorityOf(voterSets.Voters);
 
-    private bool HasBothMajorities => HasMajorityOf(lists.Voters) && (!lists.IsJoint || HasMajorityOf(lists.Next));
+    private bool HasBothMajorities => HasMajorityOf(voterSets.Voters) && (!voterSets.IsJoint || HasMajorityOf(voterSets.Next));
 
-    private bool IsPlanTheOldSet => Plan is { } plan && VoterSets.AreSame(plan.Voters, lists.Voters);
+    private bool IsPlanTheOldSet => Plan is { } plan && VoterSetRules.AreSame(plan.Voters, voterSets.Voters);
 
     /// <summary>Records a vote. A vote from a non-voter does not count, and one in doubt only if every voter grants (R68).</summary>
     public void Grant(NodeId voter, bool isInDoubt)
@@ -47,8 +47,8 @@ internal sealed class Ballot(NodeId self, VoterLists lists, bool mayRollBack)
     }
 
     /// <summary>The voter sets of the winner's epoch marker, given those of the previous marker (R33, R34).</summary>
-    public VoterLists? MarkerVoters(VoterLists? last) => IsWon ? Plan ?? last : lists with { Next = [] };
+    public VoterSets? MarkerVoters(VoterSets? last) => IsWon ? Plan ?? last : voterSets with { Next = [] };
 
     private bool HasMajorityOf(IReadOnlyList<NodeId> voters) =>
-        _grants.Contains(self) && (VoterSets.HasMajority(voters, _grantsWithoutDoubt.Contains) || lists.All.All(_grants.Contains));
+        _grants.Contains(self) && (VoterSetRules.HasMajority(voters, _grantsWithoutDoubt.Contains) || voterSets.All.All(_grants.Contains));
 }

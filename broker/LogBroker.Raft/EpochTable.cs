@@ -10,10 +10,10 @@ namespace LogBroker.Raft;
 /// </summary>
 public sealed class EpochTable
 {
-    private readonly List<EpochRow> _markers;
+    private readonly List<EpochMarker> _markers;
 
     /// <summary>Creates a table from markers: at least one, epochs ascending, starts never decreasing.</summary>
-    public EpochTable(IReadOnlyList<EpochRow> markers)
+    public EpochTable(IReadOnlyList<EpochMarker> markers)
     {
         Invariant.Require(markers.Count > 0);
         _markers = [markers[0]];
@@ -24,10 +24,10 @@ public sealed class EpochTable
     }
 
     /// <summary>All epoch markers.</summary>
-    public IReadOnlyList<EpochRow> Markers => _markers;
+    public IReadOnlyList<EpochMarker> Markers => _markers;
 
     /// <summary>The marker that the files begin with.</summary>
-    public EpochRow First => _markers[0];
+    public EpochMarker First => _markers[0];
 
     /// <summary>The epoch of the last marker, even if no record follows it.</summary>
     public Epoch LastEpoch => _markers[^1].Epoch;
@@ -36,10 +36,10 @@ public sealed class EpochTable
     public Offset LastStart => _markers[^1].Start;
 
     /// <summary>The voter sets of the last marker; null while the initial voters apply (R31).</summary>
-    public VoterLists? LastVoters => _markers[^1].Lists;
+    public VoterSets? LastVoters => _markers[^1].VoterSets;
 
     /// <summary>Appends a marker.</summary>
-    public void Append(EpochRow marker)
+    public void Append(EpochMarker marker)
     {
         Invariant.Require(marker.Epoch > LastEpoch);
         Invariant.RequireAtMost(LastStart, marker.Start);
@@ -117,7 +117,7 @@ public sealed class EpochTable
     }
 
     /// <summary>Drops the markers before this repeated marker, with which the files now begin (R26).</summary>
-    public void DropBefore(EpochRow repeated)
+    public void DropBefore(EpochMarker repeated)
     {
         int at = LastWithEpochAtMost(repeated.Epoch);
         Invariant.Require(at >= 0 && _markers[at].Epoch == repeated.Epoch);
@@ -127,7 +127,7 @@ public sealed class EpochTable
     }
 
     /// <summary>Replaces all markers with this repeated marker, when the log is reset (R26).</summary>
-    public void Reset(EpochRow repeated)
+    public void Reset(EpochMarker repeated)
     {
         _markers.Clear();
         _markers.Add(repeated);
@@ -138,7 +138,7 @@ public sealed class EpochTable
         Contains(position.Epoch) && position.Offset <= EndOf(position.Epoch, logEnd);
 
     /// <summary>The voter sets of an epoch that the table contains, if it has any (R31).</summary>
-    public VoterLists? VotersOf(Epoch epoch) => _markers[LastWithEpochAtMost(epoch)].Lists;
+    public VoterSets? VotersOf(Epoch epoch) => _markers[LastWithEpochAtMost(epoch)].VoterSets;
 
     /// <summary>
     /// R34: true if the last marker holds a joint configuration that no leader can have completed in an epoch up to the marker's. That
@@ -147,10 +147,10 @@ public sealed class EpochTable
     /// </summary>
     public bool MayRollBack(Offset highWatermark)
     {
-        for (int i = _markers.Count - 1; _markers[i].Lists is { IsJoint: true }; i--)
+        for (int i = _markers.Count - 1; _markers[i].VoterSets is { IsJoint: true }; i--)
         {
             bool isCommitted = i == 0 || highWatermark > _markers[i].Start;
-            if (isCommitted || _markers[i - 1].Lists is not { IsJoint: true })
+            if (isCommitted || _markers[i - 1].VoterSets is not { IsJoint: true })
             {
                 return true;
             }
@@ -199,7 +199,7 @@ public sealed class EpochTable
             return FetchOutcome.Reset; // (d)
         }
 
-        return FetchOutcome.Items; // (e)
+        return FetchOutcome.Entries; // (e)
     }
 
     private int LastWithStartAtMost(Offset offset)

@@ -19,12 +19,12 @@ internal sealed class Followers
     private long _newestDirectoryCheck; // began when the last voter without voting rights appeared
 
     /// <summary>Starts with no progress for the voters of these sets, which include the leader.</summary>
-    public Followers(NodeId self, VoterLists lists)
+    public Followers(NodeId self, VoterSets voterSets)
     {
         Self = new Progress(self);
-        _peers = [.. lists.All.Where(v => v != self).Select(v => new Progress(v))];
-        _old = [.. lists.Voters.Select(v => Find(v) ?? Self)];
-        _next = [.. lists.Next.Select(v => Find(v) ?? Self)];
+        _peers = [.. voterSets.All.Where(v => v != self).Select(v => new Progress(v))];
+        _old = [.. voterSets.Voters.Select(v => Find(v) ?? Self)];
+        _next = [.. voterSets.Next.Select(v => Find(v) ?? Self)];
     }
 
     /// <summary>The leader's own progress.</summary>
@@ -203,7 +203,7 @@ internal sealed class Followers
         HasMajorities(v => v == Self ? own >= offset : v.HasVotingRights && v.LogStart >= offset);
 
     /// <summary>True when a replica without a vote may be readmitted: R24 for a voter, R37 for a learner.</summary>
-    public bool IsReadmissionDue(Progress peer, Epoch epoch, Offset highWatermark, bool commitsBeforeFsync)
+    public bool AreVotingRightsDue(Progress peer, Epoch epoch, Offset highWatermark, bool commitsBeforeFsync)
     {
         bool hasMarker = peer.Durable.Epoch == epoch; // S40
         if (peer.HasVotingRights || !hasMarker)
@@ -212,7 +212,7 @@ internal sealed class Followers
         }
 
         Offset replicated = commitsBeforeFsync ? peer.Position.Offset : peer.Durable.Offset;
-        return peer.IsVoter ? MayReadmitVoter(peer, replicated, highWatermark) : MayAdmitLearner(peer, replicated);
+        return peer.IsVoter ? MayRestoreVotingRights(peer, replicated, highWatermark) : MayAdmitLearner(peer, replicated);
     }
 
     /// <summary>
@@ -235,7 +235,7 @@ internal sealed class Followers
     /// and everything below the high watermark; and (c) it has the marker, and what was committed when it came back. Later commits relied
     /// neither on it nor on its earlier data directory, and under load it might never reach the current high watermark.
     /// </summary>
-    private bool MayReadmitVoter(Progress peer, Offset replicated, Offset highWatermark)
+    private bool MayRestoreVotingRights(Progress peer, Offset replicated, Offset highWatermark)
     {
         foreach (Progress voter in _peers)
         {
@@ -255,7 +255,7 @@ internal sealed class Followers
     /// </summary>
     private bool MayAdmitLearner(Progress learner, Offset replicated)
     {
-        bool isEchoed = ConfirmedCheck >= learner.ReadmissionCheck;
+        bool isEchoed = ConfirmedCheck >= learner.VotingRightsCheck;
         return isEchoed && replicated >= learner.CatchUpOffset;
     }
 

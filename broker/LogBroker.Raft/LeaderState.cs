@@ -68,10 +68,10 @@ internal sealed class LeaderState(RaftConfig config)
         return _beginTicks == 0;
     }
 
-    public LeaderAction Tick(in RaftTick tick, VoterLists lists, Followers followers, bool mayRollBack)
+    public LeaderAction Tick(in RaftTick tick, VoterSets voterSets, Followers followers, bool mayRollBack)
     {
         _bumpWaitTicks = Math.Max(0, _bumpWaitTicks - 1);
-        if ((tick.ReachesOldMajority(lists) && tick.ReachesNewMajority(lists))
+        if ((tick.ReachesOldMajority(voterSets) && tick.ReachesNewMajority(voterSets))
             || (_quorumCheck > 0 && followers.ConfirmedCheck >= _quorumCheck))
         {
             _noQuorumTicks = 0;
@@ -87,11 +87,11 @@ internal sealed class LeaderState(RaftConfig config)
 
             if (++_noQuorumTicks >= config.ElectionTicksMin)
             {
-                return mayRollBack && tick.ReachesOldMajority(lists) ? LeaderAction.RollBack : LeaderAction.Resign;
+                return mayRollBack && tick.ReachesOldMajority(voterSets) ? LeaderAction.RollBack : LeaderAction.Resign;
             }
         }
 
-        if (lists.IsJoint)
+        if (voterSets.IsJoint)
         {
             bool isStalled = ++_jointTicks >= JointTimeoutsMax * config.ElectionTicksMin;
             return isStalled && mayRollBack && followers.OldSetHasMarker ? LeaderAction.RollBack : LeaderAction.Stay;

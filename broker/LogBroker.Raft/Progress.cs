@@ -56,7 +56,7 @@ public sealed class Progress(NodeId voter)
     public long EchoedCheck { get; private set; }
 
     /// <summary>The id of the reassignment that the replica reports it was created for (R38).</summary>
-    public long ReassignmentId { get; private set; } = VoterLists.NoChange;
+    public long ReassignmentId { get; private set; } = VoterSets.NoReassignment;
 
     /// <summary>True for a learner that has all that the leader had one election timeout ago (R38).</summary>
     public bool IsKeepingUp => Lag.Ticks != LearnerLag.TooFar;
@@ -94,10 +94,10 @@ public sealed class Progress(NodeId voter)
     internal bool HasFetchedRecently { get; set; }
 
     /// <summary>The leadership check that began when it first fetched without a vote (R37).</summary>
-    internal long ReadmissionCheck { get; private set; }
+    internal long VotingRightsCheck { get; private set; }
 
     /// <summary>True if the peer was sent its voting rights since its last fetch.</summary>
-    internal bool IsReadmissionSent { get; private set; }
+    internal bool HasSentVotingRights { get; private set; }
 
     /// <summary>Raises <see cref="MatchOffset"/>; it never falls within an epoch and a directory id.</summary>
     public void RaiseMatchOffset(Offset offset)
@@ -133,8 +133,8 @@ public sealed class Progress(NodeId voter)
         LogStart = Offset.Zero;
         HasReportedLogStart = false;
         EchoedCheck = 0;
-        ReadmissionCheck = 0;
-        ReassignmentId = VoterLists.NoChange;
+        VotingRightsCheck = 0;
+        ReassignmentId = VoterSets.NoReassignment;
         Lag = new LearnerLag();
         Unpark();
         return true;
@@ -146,7 +146,7 @@ public sealed class Progress(NodeId voter)
     /// </summary>
     internal void AwaitReadmission(long round, Offset highWatermark)
     {
-        ReadmissionCheck = round;
+        VotingRightsCheck = round;
         CatchUpOffset = highWatermark;
     }
 
@@ -158,7 +158,7 @@ public sealed class Progress(NodeId voter)
         HasVotingRights |= fetch.HasVotingRights;
         EchoedCheck = Math.Max(EchoedCheck, fetch.SeenLeadershipCheck);
         ReassignmentId = Math.Max(ReassignmentId, fetch.ReassignmentId);
-        IsReadmissionSent = false;
+        HasSentVotingRights = false;
         if (Unvalidated is not { WantsEntries: true } request || fetch.WantsEntries || fetch.Appended >= request.Appended)
         {
             Unvalidated = fetch; // unless it is a report that the waiting request has overtaken
@@ -223,13 +223,13 @@ public sealed class Progress(NodeId voter)
     public void OnLargeEntriesSent() => _repetitionsToIgnore = RepetitionsPerLargeResponse;
 
     /// <summary>Records the values sent in a response.</summary>
-    internal void OnResponseSent(bool withEntries, Offset highWatermark, Offset logStart, long round, bool readmit)
+    internal void OnResponseSent(bool withEntries, Offset highWatermark, Offset logStart, long round, bool grantsVotingRights)
     {
         SentHighWatermark = highWatermark;
         _hasWaitedForWatermark = false;
         SentLogStart = logStart;
         SentCheck = round;
-        IsReadmissionSent |= readmit;
+        HasSentVotingRights |= grantsVotingRights;
         WantsEntries &= !withEntries;
         IsInFlight |= withEntries;
         if (withEntries)

@@ -11,7 +11,7 @@ namespace LogBroker.Raft;
 public sealed record RaftConfig(NodeId Self, DirectoryId SelfDirectory, IReadOnlyList<NodeId> Voters, bool HasVotingRights)
 {
     /// <summary>Maximum size of a voter set.</summary>
-    public const int VotersMax = VoterLists.NodesMax;
+    public const int VotersMax = VoterSets.NodesMax;
 
     /// <summary>
     /// Minimum ticks without a reachable leader before a replica campaigns; at least 1. A leader without a majority waits as long before it
@@ -29,7 +29,7 @@ public sealed record RaftConfig(NodeId Self, DirectoryId SelfDirectory, IReadOnl
     public int EpochBumpTicks { get; init; } = 1200;
 
     /// <summary>The id of the reassignment that this replica was created for (R37).</summary>
-    public long ReassignmentId { get; init; } = VoterLists.NoChange;
+    public long ReassignmentId { get; init; } = VoterSets.NoReassignment;
 
     /// <summary>The epoch of the recovery that made this replica a voter. It campaigns only once its log has that epoch (R47).</summary>
     public Epoch RecoveryEpoch { get; init; }

@@ -26,12 +26,12 @@ public sealed partial class RaftCore
     /// R33: a leader whose epoch marker (Raft's no-op entry) is committed campaigns for the next epoch, to start that epoch with different
     /// voter sets. They must include the leader. It keeps leading unless it fails to win exactly that epoch.
     /// </summary>
-    public void RenewEpoch(VoterLists lists)
+    public void RenewEpoch(VoterSets voterSets)
     {
         Invariant.Require(IsMarkerCommitted); // S29, S33
-        Invariant.Require(VoterSets.MayFollow(VoterConfig, lists) && lists.Change >= VoterConfig.Change); // S30
-        Invariant.Require(lists.Contains(_config.Self)); // S38
-        Campaign(Epoch.Next, lists);
+        Invariant.Require(VoterSetRules.MayFollow(VoterConfig, voterSets) && voterSets.ReassignmentId >= VoterConfig.ReassignmentId); // S30
+        Invariant.Require(voterSets.Contains(_config.Self)); // S38
+        Campaign(Epoch.Next, voterSets);
     }
 
     /// <summary>
@@ -65,7 +65,7 @@ public sealed partial class RaftCore
     /// R4, R6: campaigns in an epoch above the stored one, even if the stored vote is for itself. The request waits until the vote is
     /// durable (R2); the log need not be flushed first.
     /// </summary>
-    private void Campaign(Epoch next, VoterLists? plan = null)
+    private void Campaign(Epoch next, VoterSets? plan = null)
     {
         Invariant.Require(MayCampaign);
         _leader.KnewHighWatermark = KnowsHighWatermark;

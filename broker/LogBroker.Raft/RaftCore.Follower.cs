@@ -20,13 +20,13 @@ public sealed partial class RaftCore
     private long _reassignmentId;
     private bool _isAppending;
     private LogPosition? _truncation;
-    private EpochRow? _reset;
+    private EpochMarker? _reset;
     private LogPosition? _truncateNext;
-    private EpochRow? _resetNext;
+    private EpochMarker? _resetNext;
     private bool _abandonNext;
     private bool _isAbandoned;
-    private bool _storeReadmittedNext;
-    private bool _isStoringReadmission;
+    private bool _storeVotingRightsNext;
+    private bool _isStoringVotingRights;
 
     /// <summary>Set while no consumer reads from this follower, so its leader may defer high watermark updates (R13).</summary>
     public bool AcceptsDeferredWatermark { get; set; }
@@ -93,12 +93,12 @@ public sealed partial class RaftCore
     /// The entries are few, and a flush follows. A follower that was idle then sends one fetch after that flush, instead of one before
     /// and one after it. It waits for at most two ticks.
     /// </param>
-    public void EntriesAppended(FetchResult result, IReadOnlyList<EpochRow> markers, Offset end, bool isRefused, bool isSmall = false)
+    public void EntriesAppended(FetchResult result, IReadOnlyList<EpochMarker> markers, Offset end, bool isRefused, bool isSmall = false)
     {
         Invariant.Require(_isAppending);
         _isAppending = false;
         LogPosition before = AppendedPosition;
-        foreach (EpochRow marker in markers)
+        foreach (EpochMarker marker in markers)
         {
             Invariant.Require(marker.Epoch <= Epoch && marker.Start >= before.Offset && marker.Start <= end); // R10: no later epoch, no gap
             Epochs.Append(marker);
@@ -158,13 +158,13 @@ public sealed partial class RaftCore
     }
 
     /// <summary>True once the leader has granted voting rights, also before they are stored (R24).</summary>
-    public bool IsReadmitted => HasVotingRights || _isStoringReadmission;
+    public bool IsGrantedVotingRights => HasVotingRights || _isStoringVotingRights;
 
     /// <summary>A <see cref="RaftReady.StoreVotingRights"/> is durable: from now on this replica votes and counts (R24).</summary>
     public void VotingRightsStored()
     {
         HasVotingRights = true;
-        _isStoringReadmission = false;
+        _isStoringVotingRights = false;
         _fetchDue = true;
     }
 
@@ -206,10 +206,10 @@ public sealed partial class RaftCore
 
     private bool ApplyFetchResult(FetchResult result)
     {
-        if (result.Readmit && !HasVotingRights && !_isStoringReadmission)
+        if (result.GrantsVotingRights && !HasVotingRights && !_isStoringVotingRights)
         {
-            _isStoringReadmission = true;
-            _storeReadmittedNext = true;
+            _isStoringVotingRights = true;
+            _storeVotingRightsNext = true;
         }
 
         switch (result.Outcome)
@@ -224,7 +224,7 @@ public sealed partial class RaftCore
                 // R26: the reset moves forward, to the high watermark or beyond.
                 Invariant.RequireAtMost(HighWatermark, result.Target.Offset);
                 Invariant.Require(result.Target > AppendedPosition);
-                _reset = new EpochRow(result.Target.Epoch, result.Target.Offset) { Lists = result.TargetVoters };
+                _reset = new EpochMarker(result.Target.Epoch, result.Target.Offset) { VoterSets = result.TargetVoters };
                 _resetNext = _reset;
                 return false;
             default:
@@ -378,8 +378,8 @@ public sealed partial class RaftCore
             return;
         }
 
-        bool wantsItems = !_isAppendRefused && !_isFetchPaused && _requestedAt != AppendedPosition;
-        if (wantsItems)
+        bool wantsEntries = !_isAppendRefused && !_isFetchPaused && _requestedAt != AppendedPosition;
+        if (wantsEntries)
         {
             _requestedAt = AppendedPosition;
         }
@@ -387,7 +387,8 @@ public sealed partial class RaftCore
         _fetchDue = false;
         _flushWaitTicks = 0;
         Offset known = _requestsWatermark ? LogStart : HighWatermark; // the leader sends only a high watermark above this
-        Send(Leader, new FetchRequest(Epoch, AppendedPosition, Durable, known, _seenLeadershipCheck, HasVotingRights, wantsItems, LogStart)
+        Send(Leader, new FetchRequest(
+            Epoch, AppendedPosition, Durable, known, _seenLeadershipCheck, HasVotingRights, wantsEntries, LogStart)
         {
             ReassignmentId = _reassignmentId,
             AcceptsDeferredWatermark = AcceptsDeferredWatermark,

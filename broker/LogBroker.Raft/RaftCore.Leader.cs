@@ -35,7 +35,7 @@ public sealed partial class RaftCore
     public bool KnowsHighWatermark => MayServe && (HighWatermark >= Epochs.LastStart || _leader.KnewHighWatermark);
 
     /// <summary>The epoch marker of a <see cref="RaftReady"/> is in the log (R8).</summary>
-    public void MarkerAppended(EpochRow marker)
+    public void MarkerAppended(EpochMarker marker)
     {
         Invariant.Require(IsLeader && marker.Epoch == Epoch && marker.Start == End);
         Invariant.Require(_persisted.Epoch >= marker.Epoch); // R2: an epoch is stored before its marker is written
@@ -56,10 +56,10 @@ public sealed partial class RaftCore
 
     private void BecomeLeader()
     {
-        VoterLists? markerVoters = _ballot.MarkerVoters(Epochs.LastVoters);
-        VoterLists lists = markerVoters ?? VoterConfig;
-        var followers = new Followers(_config.Self, lists); // R8, S15: match offsets are reset at each election
-        var state = new LeaderState(_config) { MustFlushFirst = VoterConfig.IsOnly(_config.Self) || lists.IsOnly(_config.Self) };
+        VoterSets? markerVoters = _ballot.MarkerVoters(Epochs.LastVoters);
+        VoterSets voterSets = markerVoters ?? VoterConfig;
+        var followers = new Followers(_config.Self, voterSets); // R8, S15: match offsets are reset at each election
+        var state = new LeaderState(_config) { MustFlushFirst = VoterConfig.IsOnly(_config.Self) || voterSets.IsOnly(_config.Self) };
         if (_ballot.IsRenewal)
         {
             followers.ContinueFrom(_followers);
@@ -71,7 +71,7 @@ public sealed partial class RaftCore
         Role = RaftRole.Leader;
         Leader = _config.Self;
         _timer.Stop();
-        _markerNext = new EpochRow(Epoch, End) { Lists = markerVoters }; // R8: at most one marker per epoch, by R2 and R6
+        _markerNext = new EpochMarker(Epoch, End) { VoterSets = markerVoters }; // R8: at most one marker per epoch, by R2 and R6
     }
 
     /// <summary>Announces the epoch, and handles the fetches that arrived before this leader could serve.</summary>

@@ -86,7 +86,7 @@ public sealed partial class RaftCore
 
         peer.MayBeQuiet = true;
         peer.HasFetchedRecently = false; // the next repair may be hours away
-        FetchResult result = Result(FetchOutcome.Items, peer.Position, peer.Directory, default, readmit: false);
+        FetchResult result = Result(FetchOutcome.Entries, peer.Position, peer.Directory, default, grantsVotingRights: false);
         Send(peer.Node, result with { ConfirmedRepetition = fetch.Repetition });
     }
 

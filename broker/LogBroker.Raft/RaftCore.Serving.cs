@@ -41,7 +41,7 @@ public sealed partial class RaftCore
     /// True when a parked fetch has something to return: log entries, a high watermark (R13), a log start, a leadership check (R22), or the
     /// peer's readmission, unless that has to wait (R24).
     /// </summary>
-    public bool IsResponseDue(Progress peer, bool mayReadmit = true)
+    public bool IsResponseDue(Progress peer, bool mayGrantVotingRights = true)
     {
         if (!MayServe || !peer.IsParked)
         {
@@ -57,7 +57,7 @@ public sealed partial class RaftCore
             && ((peer.WantsEntries && peer.Position < AppendedPosition)
                 || peer.IsWatermarkDue(HighWatermark)
                 || IsLogStartNew(peer)
-                || (mayReadmit && MustSendReadmission(peer)));
+                || (mayGrantVotingRights && MustSendVotingRights(peer)));
     }
 
     /// <summary>
@@ -76,26 +76,26 @@ public sealed partial class RaftCore
     public bool KnowsDeletions => IsLeader && _followers.MajorityHasReportedLogStart;
 
     /// <summary>True when a peer may be readmitted and was not notified since its last fetch (R24).</summary>
-    public bool MustSendReadmission(Progress peer) =>
-        MayServe && peer.IsParked && !peer.IsInFlight && !peer.IsReadmissionSent && IsReadmissionDue(peer);
+    public bool MustSendVotingRights(Progress peer) =>
+        MayServe && peer.IsParked && !peer.IsInFlight && !peer.HasSentVotingRights && AreVotingRightsDue(peer);
 
     /// <summary>
     /// Builds the response header for the peer's position. A response with entries consumes the fetch. After one without entries, the
     /// fetch stays parked, and the follower still accepts entries sent later for that position (R16). If the log start has passed the
     /// position, the response is a reset (the follower deletes its log and restarts at the log start) and must carry no entries.
     /// </summary>
-    public FetchResult Respond(Progress peer, bool withEntries, bool mayReadmit = true)
+    public FetchResult Respond(Progress peer, bool withEntries, bool mayGrantVotingRights = true)
     {
         Invariant.Require(MayServe && peer.IsParked);
         FetchOutcome outcome = Validate(peer.Position, out LogPosition target);
-        bool readmit = mayReadmit && outcome == FetchOutcome.Items && IsReadmissionDue(peer);
-        if (outcome == FetchOutcome.Items)
+        bool grantsVotingRights = mayGrantVotingRights && outcome == FetchOutcome.Entries && AreVotingRightsDue(peer);
+        if (outcome == FetchOutcome.Entries)
         {
-            peer.OnResponseSent(withEntries, HighWatermark, LogStart, _followers.LeadershipCheck, readmit);
+            peer.OnResponseSent(withEntries, HighWatermark, LogStart, _followers.LeadershipCheck, grantsVotingRights);
         }
 
-        FetchResult result = Result(outcome, peer.Position, peer.Directory, target, readmit);
-        if (outcome != FetchOutcome.Items)
+        FetchResult result = Result(outcome, peer.Position, peer.Directory, target, grantsVotingRights);
+        if (outcome != FetchOutcome.Entries)
         {
             peer.Unpark();
         }
@@ -152,7 +152,7 @@ public sealed partial class RaftCore
 
         peer.Unvalidated = null;
         FetchOutcome outcome = Validate(fetch.Appended, out LogPosition target);
-        if (outcome == FetchOutcome.Items)
+        if (outcome == FetchOutcome.Entries)
         {
             peer.Park(fetch);
             UpdatePeerProgress(peer, fetch);
@@ -167,7 +167,7 @@ public sealed partial class RaftCore
         }
 
         peer.Unpark();
-        Send(peer.Node, Result(outcome, fetch.Appended, peer.Directory, target, readmit: false));
+        Send(peer.Node, Result(outcome, fetch.Appended, peer.Directory, target, grantsVotingRights: false));
     }
 
     private FetchOutcome Validate(LogPosition position, out LogPosition target) => Epochs.Validate(position, _batchStart, End, out target);
@@ -178,21 +178,21 @@ public sealed partial class RaftCore
         for (int i = 0; i < Peers.Count && MayServe; i++)
         {
             Progress peer = Peers[i];
-            if (peer.IsParked && !peer.IsInFlight && Validate(peer.Position, out _) != FetchOutcome.Items)
+            if (peer.IsParked && !peer.IsInFlight && Validate(peer.Position, out _) != FetchOutcome.Entries)
             {
                 Send(peer.Node, Respond(peer, withEntries: false));
             }
         }
     }
 
-    private bool IsReadmissionDue(Progress peer) => _followers.IsReadmissionDue(peer, Epoch, HighWatermark, CommitsBeforeFsync);
+    private bool AreVotingRightsDue(Progress peer) => _followers.AreVotingRightsDue(peer, Epoch, HighWatermark, CommitsBeforeFsync);
 
     private FetchResult NotLeader(in RaftSender to, FetchRequest fetch) => new(
         Epoch, FetchOutcome.NotLeader, fetch.Appended, to.Directory, default, 0, default, default, false, KnownLeader);
 
     private FetchResult Result(
-        FetchOutcome outcome, LogPosition echoed, DirectoryId requester, LogPosition target, bool readmit) => new(
-            Epoch, outcome, echoed, requester, target, _followers.LeadershipCheck, HighWatermark, LogStart, readmit, Leader)
+        FetchOutcome outcome, LogPosition echoed, DirectoryId requester, LogPosition target, bool grantsVotingRights) => new(
+            Epoch, outcome, echoed, requester, target, _followers.LeadershipCheck, HighWatermark, LogStart, grantsVotingRights, Leader)
         {
             TargetVoters = outcome == FetchOutcome.Reset ? Epochs.VotersOf(target.Epoch) : null, // R31
         };

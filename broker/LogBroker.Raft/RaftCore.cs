@@ -25,7 +25,7 @@ public sealed partial class RaftCore
     private readonly ElectionTimer _timer;
 
     private HardState? _persistNext;
-    private EpochRow? _markerNext;
+    private EpochMarker? _markerNext;
     private Offset? _highWatermarkNext;
     private bool _requestsWatermark;
     private bool _leadershipLost;
@@ -42,7 +42,7 @@ public sealed partial class RaftCore
         _timer = new ElectionTimer(config.Seed, config.ElectionTicksMin, config.ElectionTicksMax);
         _reassignmentId = config.ReassignmentId;
         Epochs = new EpochTable(recovered.Markers);
-        VoterConfig = Epochs.LastVoters ?? VoterLists.Of(config.Voters);
+        VoterConfig = Epochs.LastVoters ?? VoterSets.Of(config.Voters);
         _ballot = new Ballot(config.Self, VoterConfig, mayRollBack: false);
         _followers = new Followers(config.Self, VoterConfig);
         _leader = new LeaderState(config);
@@ -77,7 +77,7 @@ public sealed partial class RaftCore
     public EpochTable Epochs { get; }
 
     /// <summary>The voter sets of this log's last marker, committed or not (R31). The same object until a marker changes them.</summary>
-    public VoterLists VoterConfig { get; private set; }
+    public VoterSets VoterConfig { get; private set; }
 
     /// <summary>True when this replica is in one of its voter sets; else it is a learner, as far as it knows.</summary>
     public bool IsVoter => VoterConfig.Contains(_config.Self);
@@ -123,7 +123,7 @@ public sealed partial class RaftCore
     /// <summary>False if <see cref="TakeReady"/> would return nothing. Much cheaper than that call, so it must name each effect.</summary>
     public bool MayHaveReady =>
         _fetchDue || !_outbox.IsEmpty || _highWatermarkNext is not null || _persistNext is not null || _markerNext is not null
-        || _truncateNext is not null || _resetNext is not null || _leadershipLost || _abandonNext || _storeReadmittedNext
+        || _truncateNext is not null || _resetNext is not null || _leadershipLost || _abandonNext || _storeVotingRightsNext
         || _published != (Role, Leader, Epoch);
 
     /// <summary>Takes the effects since the last call.</summary>
@@ -140,9 +140,9 @@ public sealed partial class RaftCore
             Messages = _outbox.DequeueSendable(persisted),
             Truncate = _truncateNext,
             Reset = _resetNext?.Position,
-            ResetVoters = _resetNext?.Lists,
+            ResetVoters = _resetNext?.VoterSets,
             AbandonLog = _abandonNext,
-            StoreVotingRights = _storeReadmittedNext,
+            StoreVotingRights = _storeVotingRightsNext,
             LeaderChanged = _published != (Role, Leader, Epoch),
         };
         _persistNext = null;
@@ -152,7 +152,7 @@ public sealed partial class RaftCore
         _truncateNext = null;
         _resetNext = null;
         _abandonNext = false;
-        _storeReadmittedNext = false;
+        _storeVotingRightsNext = false;
         _published = (Role, Leader, Epoch);
         return ready;
     }
@@ -210,7 +210,7 @@ public sealed partial class RaftCore
     /// <param name="start">The log start.</param>
     /// <param name="firstMarker">The epoch marker that the remaining files begin with.</param>
     /// <param name="batchStart">Base offset of the batch that the start lies in; null where that is the start itself.</param>
-    public void LogStartAdvanced(LogPosition start, EpochRow firstMarker, Offset? batchStart = null)
+    public void LogStartAdvanced(LogPosition start, EpochMarker firstMarker, Offset? batchStart = null)
     {
         Invariant.RequireAtMost(LogStart, start.Offset);
         Invariant.RequireAtMost(start.Offset, Offset.Min(HighWatermark, Durable.Offset));
@@ -249,10 +249,10 @@ public sealed partial class RaftCore
     /// <summary>R31: updates the voter sets after markers were added or removed.</summary>
     private void UpdateVoters()
     {
-        VoterLists lists = Epochs.LastVoters ?? VoterLists.Of(_config.Voters);
-        if (lists != VoterConfig)
+        VoterSets voterSets = Epochs.LastVoters ?? VoterSets.Of(_config.Voters);
+        if (voterSets != VoterConfig)
         {
-            VoterConfig = lists;
+            VoterConfig = voterSets;
             _isPreVoting = false;
         }
     }

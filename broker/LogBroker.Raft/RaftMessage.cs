@@ -56,7 +56,7 @@ public sealed record FetchRequest(
     Offset LogStart = default) : RaftMessage(Epoch)
 {
     /// <summary>The id of the reassignment that the replica was created for (R37, R38).</summary>
-    public long ReassignmentId { get; init; } = VoterLists.NoChange;
+    public long ReassignmentId { get; init; } = VoterSets.NoReassignment;
 
     /// <summary>True when a new high watermark may wait for the next log entries, or the next tick (R13).</summary>
     public bool AcceptsDeferredWatermark { get; init; }
@@ -69,7 +69,7 @@ public sealed record FetchRequest(
 public enum FetchOutcome
 {
     /// <summary>The position matches; the log entries after it follow, if any (R15 e).</summary>
-    Items = 0,
+    Entries = 0,
 
     /// <summary>The logs diverge at <see cref="FetchResult.Target"/> (R15 b, c).</summary>
     Diverging = 1,
@@ -90,7 +90,7 @@ public enum FetchOutcome
 /// <param name="LeadershipCheck">The leader's current leadership check (R22).</param>
 /// <param name="HighWatermark">The leader's high watermark.</param>
 /// <param name="LogStart">First offset the leader keeps.</param>
-/// <param name="Readmit">True to grant the requester voting rights (R24).</param>
+/// <param name="GrantsVotingRights">True to grant the requester voting rights (R24).</param>
 /// <param name="Leader">The leader as the sender knows it.</param>
 public sealed record FetchResult(
     Epoch Epoch,
@@ -101,11 +101,11 @@ public sealed record FetchResult(
     long LeadershipCheck,
     Offset HighWatermark,
     Offset LogStart,
-    bool Readmit,
+    bool GrantsVotingRights,
     NodeId Leader) : RaftMessage(Epoch)
 {
     /// <summary>With <see cref="FetchOutcome.Reset"/>: the voter sets of the epoch of <see cref="Target"/>, if it has any (R31).</summary>
-    public VoterLists? TargetVoters { get; init; }
+    public VoterSets? TargetVoters { get; init; }
 
     /// <summary>The <see cref="FetchRequest.Repetition"/> that showed the follower to lack nothing (R55), or 0.</summary>
     public long ConfirmedRepetition { get; init; }

@@ -22,7 +22,7 @@ public readonly record struct RaftReady
     /// Append this epoch marker to the log, then report <see cref="RaftCore.MarkerAppended"/>, and flush the log whatever the durability of
     /// the topic (R8, R30). A failed append may be repeated until the leadership is lost.
     /// </summary>
-    public EpochRow? AppendMarker { get; init; }
+    public EpochMarker? AppendMarker { get; init; }
 
     /// <summary>Publish this high watermark: acknowledge producers (R19) and complete parked fetches (R29).</summary>
     public Offset? HighWatermark { get; init; }
@@ -55,7 +55,7 @@ public readonly record struct RaftReady
     /// <summary>
     /// With <see cref="Reset"/>: the voter sets of the epoch marker that the emptied log begins with, if it has any (R31).
     /// </summary>
-    public VoterLists? ResetVoters { get; init; }
+    public VoterSets? ResetVoters { get; init; }
 
     /// <summary>
     /// Only for topics with memory durability: in a power failure a majority lost records that this replica knows to be committed, and the

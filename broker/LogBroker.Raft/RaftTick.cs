@@ -8,7 +8,7 @@ namespace LogBroker.Raft;
 /// <param name="NextReachable">The same for the new set of a joint configuration.</param>
 public readonly record struct RaftTick(bool IsLeaderReachable, int VotersReachable, int NextReachable = 0)
 {
-    internal bool ReachesOldMajority(VoterLists lists) => VotersReachable >= Quorum.Majority(lists.Voters.Count);
+    internal bool ReachesOldMajority(VoterSets voterSets) => VotersReachable >= Quorum.Majority(voterSets.Voters.Count);
 
-    internal bool ReachesNewMajority(VoterLists lists) => !lists.IsJoint || NextReachable >= Quorum.Majority(lists.Next.Count);
+    internal bool ReachesNewMajority(VoterSets voterSets) => !voterSets.IsJoint || NextReachable >= Quorum.Majority(voterSets.Next.Count);
 }

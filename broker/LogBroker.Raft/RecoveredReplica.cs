@@ -15,7 +15,7 @@ namespace LogBroker.Raft;
 /// <param name="HighWatermarkCheckpoint">The last high watermark that was stored, a hint.</param>
 public sealed record RecoveredReplica(
     HardState? HardState,
-    IReadOnlyList<EpochRow> Markers,
+    IReadOnlyList<EpochMarker> Markers,
     Offset LogStart,
     Offset End,
     Offset HighWatermarkCheckpoint)

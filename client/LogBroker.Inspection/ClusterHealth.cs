@@ -56,7 +56,8 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
     {
         ClusterFinding[] findings =
         [
-            .. ForeignNodes(view).Concat(OfflinePartitions.Findings(view)).Concat(view.IsFormed ? FormedFindings(view) : NotFormed(view))
+            .. ForeignNodes(view).Concat(OfflinePartitions.Findings(view))
+                .Concat(view.IsBootstrapped ? BootstrappedFindings(view) : NotBootstrapped(view))
                 .Concat(Disks(view)).Concat(Drains(view)).Concat(Removals(view)).Concat(EvenReplicas(view)).Concat(DifferingSettings(view))
                 .Concat(RetentionWaits(view)).Concat(FullPrefixes(view)).Concat(SharedRacks(view)).OrderByDescending(f => f.Severity),
         ];
@@ -92,7 +93,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         $"{s.Server} belongs to another cluster: {s.Nodes.ClusterId}, not {view.ClusterId}",
         $"logbroker cluster status -s {s.Server}"));
 
-    private static IEnumerable<ClusterFinding> NotFormed(SurveyView view)
+    private static IEnumerable<ClusterFinding> NotBootstrapped(SurveyView view)
     {
         string[] missing = [.. view.Nodes.Where(n => n.Status is null).Select(n => $"node {n.NodeId}")];
         string[] unreachable = [.. view.FailedServers.Select(s => $"{s.Server} does not respond ({s.Reason})")];
@@ -101,7 +102,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         yield return new ClusterFinding(Severity.Critical, "the cluster is not formed: " + why, NodesCommand);
     }
 
-    private static IEnumerable<ClusterFinding> FormedFindings(SurveyView view)
+    private static IEnumerable<ClusterFinding> BootstrappedFindings(SurveyView view)
     {
         // In a large cluster, only some nodes are voters of the metadata log.
         IReadOnlyList<int> voters = view.Partitions.FirstOrDefault(p => p.Topic == SurveyView.MetadataTopic)?.ReplicaNodeIds
@@ -192,7 +193,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         string[] nodes =
         [
             .. lagging.SelectMany(p => p.Progress).Where(r => !r.IsInSync).GroupBy(r => r.NodeId).OrderBy(g => g.Key)
-                .Select(g => $"node {g.Key}" + (IsReadmitting(view, g) ? " (being readmitted after its disk was wiped)" : "")),
+                .Select(g => $"node {g.Key}" + (IsRegainingVotingRights(view, g) ? " (being readmitted after its disk was wiped)" : "")),
         ];
         yield return new ClusterFinding(
             Severity.Warning,
@@ -224,7 +225,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
     /// <summary>
     /// True when a responding node has replicas that lost their voting rights with its disk, and have not regained them yet.
     /// </summary>
-    private static bool IsReadmitting(SurveyView view, IGrouping<int, ReplicaProgress> replicas) =>
+    private static bool IsRegainingVotingRights(SurveyView view, IGrouping<int, ReplicaProgress> replicas) =>
         replicas.Any(r => !r.IsReadmitted) && view.Nodes.Any(n => n.NodeId == replicas.Key && n.Status is not null);
 
     private static IEnumerable<ClusterFinding> LeaderConflicts(SurveyView view) => view.Partitions

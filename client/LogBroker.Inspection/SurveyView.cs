@@ -138,7 +138,7 @@ internal sealed record SurveyView
     public required IReadOnlyList<QueryFailure> FailedServers { get; init; }
 
     /// <summary>True once cluster bootstrap has completed.</summary>
-    public bool IsFormed => ClusterId.Length > 0;
+    public bool IsBootstrapped => ClusterId.Length > 0;
 
     /// <summary>The number of nodes that responded.</summary>
     public int NodesResponding => Nodes.Count(node => node.Status is not null);

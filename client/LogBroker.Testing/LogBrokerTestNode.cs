@@ -156,7 +156,7 @@ public sealed class LogBrokerTestNode
     public void FailNextFsync() => _disk?.FailNextSync();
 
     /// <summary>True when it serves, and knows all of these nodes.</summary>
-    internal bool IsReadyAmong(IEnumerable<LogBrokerTestNode> nodes) => Broker is { IsFormed: true, NotReady: null } broker
+    internal bool IsReadyAmong(IEnumerable<LogBrokerTestNode> nodes) => Broker is { IsBootstrapped: true, NotReady: null } broker
         && broker.Status.PartitionsLeaderless == 0
         && (Cluster is null || !nodes.Select(n => n.Id)
             .Except(broker.DescribeCluster().Nodes.Where(n => n.Registered is not null).Select(n => n.Node.Value)).Any());

@@ -6,7 +6,7 @@ namespace LogBroker.Archive;
 /// Attaches backups to one replica. While the replica leads, it loads a restored partition, and then keeps a backup. Until the partition is
 /// loaded it refuses all other batches. Used only from the partition's loop.
 /// </summary>
-internal sealed class BackedUpPartition(ArchiveNode node, ChainReader reader, NodeLeaders led, PartitionReplica replica)
+internal sealed class BackedUpPartition(ArchiveNode node, ChainReader reader, NodeLeaders leaders, PartitionReplica replica)
     : IReplicaHook, IAppendCheck
 {
     private LeaderWork? _work;
@@ -59,7 +59,7 @@ internal sealed class BackedUpPartition(ArchiveNode node, ChainReader reader, No
                 (_, true) => new BackupLeader(node, replica),
                 _ => null,
             };
-            led.Replace(ended, _work);
+            leaders.Replace(ended, _work);
         }
     }
 }

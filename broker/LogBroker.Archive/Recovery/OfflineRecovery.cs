@@ -29,7 +29,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
         }
 
         MetaFile meta = read.Value;
-        if (meta.IsSingleNode || !meta.IsFormed)
+        if (meta.IsSingleNode || !meta.IsBootstrapped)
         {
             return Invalid($"{path} does not belong to a cluster, so it has no majority to lose: start the node as it is");
         }
@@ -129,7 +129,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
     private static PartitionPreview PreviewOf(PartitionInfo partition, LogTail? tail, NodeId[] survivors)
     {
         // Use the log's voters unless the metadata has a later reassignment.
-        VoterLists sets = tail?.VoterSets is { } own && own.Change >= partition.ReassignmentId ? own : VoterLists.Of(partition.Nodes);
+        VoterSets sets = tail?.VoterSets is { } own && own.ReassignmentId >= partition.ReassignmentId ? own : VoterSets.Of(partition.Nodes);
         RecoveryOutlook outlook = RecoveryOutlook.Empty;
         if (AreMajority(survivors, sets.Voters, sets.Next))
         {
@@ -161,7 +161,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
     private Result<MetadataState> Replay(MetaFile meta, Dictionary<TopicPartition, string> files)
     {
         var replay = MetadataReplay.Begin(
-            NodeDefaults.Of(new DefaultValues()), Limits.SegmentBytesDefault, meta.FormedWith, SupportedFeatures);
+            NodeDefaults.Of(new DefaultValues()), Limits.SegmentBytesDefault, meta.BootstrapVoters, SupportedFeatures);
         string? directory = files.GetValueOrDefault(DirectoryOf(replay.State.Partitions.First()));
         IEnumerable<string> segments = directory is null ? [] : LogTail.SegmentsOf(disk, directory);
         foreach (DumpedBatch dumped in segments.SelectMany(segment => LogVerifier.Dump(disk, segment)))

@@ -9,7 +9,7 @@ namespace LogBroker.Archive;
 /// leader that has not heard of the record may still upload, and then commits that the removal is finished. Each new controller repeats
 /// the unfinished ones. Rules A15 and A25 in docs/internals/archive.md.
 /// </summary>
-internal sealed class ArchivePurger(ArchiveNode node, Controller controller, NodeLeaders led) : RepeatedWork(node, "deleted topics")
+internal sealed class ArchivePurger(ArchiveNode node, Controller controller, NodeLeaders leaders) : RepeatedWork(node, "deleted topics")
 {
     private const int ParallelDeletions = 16;
     private const int ObjectsPerListing = 4_000;
@@ -153,7 +153,7 @@ internal sealed class ArchivePurger(ArchiveNode node, Controller controller, Nod
 
     /// <summary>False while a restore or a recovery from the store would not know of a removal, and so would need its objects.</summary>
     private bool IsInMetadataBackup(ArchiveRemoval removal) => !Node.Settings.StoresBackups
-        || (Array.Find(led.All, work => work.Replica.Context.IsMetadata)?.Status() is { Problem: "" } backup
+        || (Array.Find(leaders.All, work => work.Replica.Context.IsMetadata)?.Status() is { Problem: "" } backup
             && backup.ArchivedEndOffset > removal.Offset);
 
     private async Task CommitFinished()

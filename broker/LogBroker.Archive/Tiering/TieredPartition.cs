@@ -8,7 +8,7 @@ namespace LogBroker.Archive;
 /// Attaches the archive to one replica. It runs a <see cref="TieredLeader"/> while the replica leads an archived topic, and answers for
 /// the offsets before the local log. The hook's calls come from the partition's loop. Rules: docs/internals/archive.md.
 /// </summary>
-internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, NodeLeaders led, PartitionReplica replica)
+internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, NodeLeaders leaders, PartitionReplica replica)
     : IArchivedLog, IReplicaHook
 {
     private const int CatchUpPauseMs = 100;
@@ -209,12 +209,12 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
             && (!leads || ended.ServesSince != view.ServesSince || ended.Generation != replica.Topic.Archive.Generation))
         {
             _leader = null;
-            led.Replace(ended, null);
+            leaders.Replace(ended, null);
         }
 
         if (leads && _leader is null)
         {
-            led.Replace(null, _leader = new TieredLeader(node, replica));
+            leaders.Replace(null, _leader = new TieredLeader(node, replica));
         }
     }
 

@@ -13,7 +13,7 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
     private readonly TopicCommands _topics;
     private readonly QueueSupport _queues;
     private readonly ChainReader _reader;
-    private readonly NodeLeaders _led = new();
+    private readonly NodeLeaders _leaders = new();
     private readonly ArchivedRecords _records;
     private readonly ArchivePurger _purger;
     private readonly StoreCheck _check;
@@ -27,9 +27,9 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
         _topics = topics;
         _reader = new ChainReader(node);
         _records = new ArchivedRecords(node, controller);
-        _purger = new ArchivePurger(node, controller, _led);
+        _purger = new ArchivePurger(node, controller, _leaders);
         _check = new StoreCheck(node);
-        ArchiveGauges.Observe(node.Env.Metrics.Meter, _led, _reader);
+        ArchiveGauges.Observe(node.Env.Metrics.Meter, _leaders, _reader);
     }
 
     /// <summary>Opens the store for recoveries, which have no running replica.</summary>
@@ -39,7 +39,7 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
     {
         if (!replica.Topic.IsInternal)
         {
-            var tiered = new TieredPartition(_node, _reader, _led, replica);
+            var tiered = new TieredPartition(_node, _reader, _leaders, replica);
             replica.Context.Archive = tiered;
             replica.Hooks.Add(tiered);
         }
@@ -47,7 +47,7 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
         bool mayLoad = !BackupLoader.IsLoaded(replica);
         if (_node.Settings.StoresBackups || mayLoad)
         {
-            var backedUp = new BackedUpPartition(_node, _reader, _led, replica);
+            var backedUp = new BackedUpPartition(_node, _reader, _leaders, replica);
             replica.Hooks.Add(backedUp);
             if (mayLoad)
             {
@@ -68,7 +68,7 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
         }
 
         _tickedMs = _node.NowMs;
-        LeaderWork[] led = _led.All;
+        LeaderWork[] led = _leaders.All;
         foreach (var work in led)
         {
             work.Tick();
@@ -87,7 +87,7 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
         Problem = _node.Store.Problem ?? "",
         AwaitsController = _node.Store.AwaitsController,
         StoresBackups = _node.Settings.StoresBackups,
-        Partitions = { _led.All.Select(work => work.Status()).OrderBy(p => p.Topic, StringComparer.Ordinal).ThenBy(p => p.Partition) },
+        Partitions = { _leaders.All.Select(work => work.Status()).OrderBy(p => p.Topic, StringComparer.Ordinal).ThenBy(p => p.Partition) },
     };
 
     public async Task<Result<VerifyArchiveResponse>> Verify(TopicPartition partition, bool readsRecords, CancellationToken cancellation)
@@ -98,7 +98,7 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
             return error;
         }
 
-        if (_led.Of(hosted.Replica!) is not { } work)
+        if (_leaders.Of(hosted.Replica!) is not { } work)
         {
             return hosted.Replica!.Topic.Config.IsArchived
                 ? PartitionErrors.NotYetServing(partition)
@@ -135,7 +135,7 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
         }
 
         var partition = new TopicPartition(request.Topic, request.Partition);
-        LeaderWork? work = Array.Find(_led.All, work => work.Replica.Name == partition);
+        LeaderWork? work = Array.Find(_leaders.All, work => work.Replica.Name == partition);
         return work is null
             ? PartitionErrors.Named(partition, ErrorCode.NotLeader, $"node {_node.Self.Id} does not upload partition {partition}")
             : await Use(() => move.Move(work));
@@ -146,7 +146,7 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
 
     public void Dispose()
     {
-        RepeatedWork[] all = [.. _led.All, _purger, _check];
+        RepeatedWork[] all = [.. _leaders.All, _purger, _check];
         foreach (RepeatedWork work in all)
         {
             work.Close();

@@ -60,8 +60,8 @@ internal sealed class LeaderEvacuation(LocalNode self, PeerRouter peers, Cluster
     private bool CanBeReplaced(PartitionReplica replica)
     {
         bool HasMajorityOfHealthyPeers(IReadOnlyList<NodeId> voters) => Quorum.Majority(voters.Count)
-            <= voters.Count(v => IsHealthyPeer(v) && !replica.Progress.Any(p => p.Node == v && !p.IsReadmitted));
-        VoterLists config = replica.VoterConfig;
+            <= voters.Count(v => IsHealthyPeer(v) && !replica.Progress.Any(p => p.Node == v && !p.HasVotingRights));
+        VoterSets config = replica.VoterConfig;
         return HasMajorityOfHealthyPeers(config.Voters) && (!config.IsJoint || HasMajorityOfHealthyPeers(config.Next));
     }
 
@@ -81,10 +81,10 @@ internal sealed class LeaderEvacuation(LocalNode self, PeerRouter peers, Cluster
     /// <summary>The view that the replica would publish if its loop ran; null if its published view is correct.</summary>
     private ReplicaView? CorrectedViewOf(PartitionReplica replica, ReplicaView view, bool resigns)
     {
-        LedBy led = Liveness.LeaderOf(replica.Id);
-        if (led.Epoch > view.Epoch || (led.Node != NodeId.None && led.Epoch == view.Epoch && view.Leader == NodeId.None))
+        KnownLeader leader = Liveness.LeaderOf(replica.Id);
+        if (leader.Epoch > view.Epoch || (leader.Node != NodeId.None && leader.Epoch == view.Epoch && view.Leader == NodeId.None))
         {
-            return new ReplicaView(led.Node, led.Epoch, false, $"node {led.Node} leads it");
+            return new ReplicaView(leader.Node, leader.Epoch, false, $"node {leader.Node} leads it");
         }
 
         if (resigns)

@@ -34,7 +34,7 @@ internal static class RecoveredMetadata
             p.Partition(), p.VoterIds(), decision.Change(), new LogPosition(new Epoch(decision.Epoch), new Offset(p.End)))),
         .. from p in decision.Partitions
            let target = before.Find(p.Partition())!.Value.FinalNodes
-           where !VoterSets.AreSame(target, p.VoterIds())
+           where !VoterSetRules.AreSame(target, p.VoterIds())
            select new MetadataRecord.TargetAssigned(p.Partition(), target),
     ];
 

@@ -98,7 +98,7 @@ internal static class RecoveryPlanner
             Index = partition.Index,
             Source = source,
             End = best.End,
-            Voters = { voters.Take(VoterLists.NodesMax - 1).Union([source]) },
+            Voters = { voters.Take(VoterSets.NodesMax - 1).Union([source]) },
             LostMajority = lostMajority,
             HasAllCommitted = RecoveryRules.HaveAllCommitted(withVote, best.Voters, best.NextVoters),
             Diverging = { replicas.Where(copy => lostMajority && copy.Replica.Epoch != best.Epoch).Select(copy => copy.Node) },

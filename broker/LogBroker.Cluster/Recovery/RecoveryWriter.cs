@@ -72,7 +72,7 @@ internal sealed class RecoveryWriter(
         {
             PartitionId id = partition.Partition();
             bool isVoter = partition.Voters.Contains(self.Id.Value);
-            long changeId = isVoter && id != MetadataPartition.PartitionId ? decision.Change() : VoterLists.NoChange;
+            long changeId = isVoter && id != MetadataPartition.PartitionId ? decision.Change() : VoterSets.NoReassignment;
             ReplicaIdentityStore.Put(batch, id, new ReplicaIdentity(new DirectoryId(self.Settings.NewId()), isVoter, changeId));
             if (isVoter)
             {
@@ -109,7 +109,7 @@ internal sealed class RecoveryWriter(
         if (!hasMarker)
         {
             SurvivingLogs.ThrowIfError(
-                log.AppendMarker(_mark.Epoch, self.WallClockMs, VoterLists.Of(partition.VoterIds(), decision.Change())));
+                log.AppendMarker(_mark.Epoch, self.WallClockMs, VoterSets.Of(partition.VoterIds(), decision.Change())));
         }
 
         if (log.Id == MetadataPartition.PartitionId)

@@ -76,7 +76,7 @@ internal sealed class SurvivingLogs
     }
 
     /// <summary>Begins with the state before the first metadata record.</summary>
-    public MetadataReplay NewReplay() => MetadataReplay.Begin(_self.Settings, _directory.Meta.FormedWith);
+    public MetadataReplay NewReplay() => MetadataReplay.Begin(_self.Settings, _directory.Meta.BootstrapVoters);
 
     public RecoveryReport Report(RecoveryRequest request, Epoch epochMin)
     {
@@ -173,11 +173,11 @@ internal sealed class SurvivingLogs
         return log;
     }
 
-    private IReadOnlyList<FormedVoter> BootstrapVoters(PartitionId id) => Metadata.Topic(id.Topic)?.VotersOf(id.Index) ?? [];
+    private IReadOnlyList<BootstrapVoter> BootstrapVoters(PartitionId id) => Metadata.Topic(id.Topic)?.VotersOf(id.Index) ?? [];
 
     private RecoveryReport.Types.Replica ReplicaOf(PartitionLog log, ReplicaIdentity identity)
     {
-        VoterLists sets = log.Epochs.LastVoters ?? VoterLists.Of([.. BootstrapVoters(log.Id).Select(voter => voter.Node)]);
+        VoterSets sets = log.Epochs.LastVoters ?? VoterSets.Of([.. BootstrapVoters(log.Id).Select(voter => voter.Node)]);
         return new RecoveryReport.Types.Replica
         {
             Epoch = ReplicaRecovery.MarkersOf(log)[^1].Epoch.Value,

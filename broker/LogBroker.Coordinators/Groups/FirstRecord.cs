@@ -17,7 +17,7 @@ internal readonly record struct FirstRecord(long AppendedMs, bool OnlyMarkersFol
     private const int OnlyMarkersOffsetsMax = 10_000;
 
     /// <summary>Returns the offset bounds of a partition that this node leads.</summary>
-    public static PartitionEnd EndOf(PartitionReplica replica, Offset next, bool withAge)
+    public static PartitionOffsets EndOf(PartitionReplica replica, Offset next, bool withAge)
     {
         LogBounds bounds = replica.Log.Bounds;
         Offset start = Offset.Min(replica.Context.Start, bounds.LogStart);
@@ -25,7 +25,7 @@ internal readonly record struct FirstRecord(long AppendedMs, bool OnlyMarkersFol
         StableLog stable = replica.Context.Stable;
         Offset end = stable.LastStableOffset(bounds);
         FirstRecord first = Find(replica, stable, from, end, withAge);
-        return new PartitionEnd(start, first.OnlyMarkersFollow ? Offset.Min(from, end) : end, first.AppendedMs)
+        return new PartitionOffsets(start, first.OnlyMarkersFollow ? Offset.Min(from, end) : end, first.AppendedMs)
         {
             Unstable = new UnstableOffsets(end, bounds.HighWatermark),
         };

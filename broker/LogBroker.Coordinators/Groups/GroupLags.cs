@@ -158,7 +158,7 @@ internal sealed class GroupLags(
     }
 
     /// <summary>Responds to another node's coordinator. Serves one request per node at a time and drops others, which are resent.</summary>
-    public void OnEndOffsetsRequest(NodeId to, PartitionEndsQuery request)
+    public void OnEndOffsetsRequest(NodeId to, PartitionOffsetsQuery request)
     {
         if (!_responding.TryAdd(to, true))
         {
@@ -169,26 +169,26 @@ internal sealed class GroupLags(
         {
             // The position of a group that lags is usually not in memory.
             HostedTopics hosted = cluster.Hosted;
-            PartitionEnd[] ReadEnds() => [.. request.Positions.Select(p => EndAt(hosted, p))];
-            PartitionEnd[] ends = threads.Cold is { } cold ? await cold.Run(ReadEnds) : ReadEnds();
-            peers.Send(to, new PartitionEndsReport(request.Round, [.. ends]));
+            PartitionOffsets[] ReadEnds() => [.. request.Positions.Select(p => EndAt(hosted, p))];
+            PartitionOffsets[] ends = threads.Cold is { } cold ? await cold.Run(ReadEnds) : ReadEnds();
+            peers.Send(to, new PartitionOffsetsReport(request.Round, [.. ends]));
             _ = _responding.TryRemove(to, out _);
         });
     }
 
     /// <summary>Handles another node's report on the partitions that it leads.</summary>
-    public void OnEndOffsetsResponse(NodeId from, PartitionEndsReport response)
+    public void OnEndOffsetsResponse(NodeId from, PartitionOffsetsReport response)
     {
         _remoteEnds.OnResponse(from, response);
         _sampledEnds.OnResponse(from, response);
     }
 
-    private static PartitionEnd EndAt(HostedTopics hosted, LagPosition position) =>
+    private static PartitionOffsets EndAt(HostedTopics hosted, LagPosition position) =>
         hosted.Catalog.Find(position.Partition.Topic) is { } topic
         && position.Partition.Index < topic.PartitionCount
         && hosted.Find(topic.Name)!.Partitions[position.Partition.Index].Replica is { View.Serves: true } replica
             ? FirstRecord.EndOf(replica, position.Next, withAge: true)
-            : PartitionEnd.Unknown;
+            : PartitionOffsets.Unknown;
 
     /// <summary>A group's lag in one partition.</summary>
     /// <param name="Topic">Its topic.</param>

@@ -6,7 +6,7 @@ namespace LogBroker.Coordinators;
 internal readonly record struct RemotePosition(NodeId Leader, string Group, LagPosition Position);
 
 /// <summary>A leader's report on a partition, for the group position <paramref name="Next"/>. It arrived at a monotonic time.</summary>
-internal readonly record struct RemoteEnd(Offset Next, PartitionEnd End, long AtMs);
+internal readonly record struct RemoteEnd(Offset Next, PartitionOffsets End, long AtMs);
 
 /// <summary>
 /// Caches, for lag metrics, the end offsets that other nodes report for partitions they lead. A scrape sends new requests, at most once a
@@ -27,7 +27,7 @@ internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers, long fi
     /// <param name="positions">Enumerated only when a request is due.</param>
     public void Request(IEnumerable<RemotePosition> positions)
     {
-        var requests = new List<(NodeId Leader, PartitionEndsQuery Message)>();
+        var requests = new List<(NodeId Leader, PartitionOffsetsQuery Message)>();
         lock (_lock)
         {
             long nowMs = self.MonotonicMs;
@@ -45,25 +45,25 @@ internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers, long fi
 
             foreach (IGrouping<NodeId, RemotePosition> ofLeader in positions.GroupBy(p => p.Leader))
             {
-                RemotePosition[] batch = [.. ofLeader.OrderBy(ReportedAtMs).Take(PartitionEndsQuery.PositionsMax)];
+                RemotePosition[] batch = [.. ofLeader.OrderBy(ReportedAtMs).Take(PartitionOffsetsQuery.PositionsMax)];
                 _pendingRequests[ofLeader.Key] = new Round(_lastRequestId, batch);
-                requests.Add((ofLeader.Key, new PartitionEndsQuery(_lastRequestId, [.. batch.Select(p => p.Position)])));
+                requests.Add((ofLeader.Key, new PartitionOffsetsQuery(_lastRequestId, [.. batch.Select(p => p.Position)])));
             }
         }
 
-        foreach ((NodeId leader, PartitionEndsQuery message) in requests)
+        foreach ((NodeId leader, PartitionOffsetsQuery message) in requests)
         {
             peers.Send(leader, message);
         }
     }
 
     /// <summary>Handles a response. Unsolicited responses and those of earlier rounds are ignored.</summary>
-    public void OnResponse(NodeId from, PartitionEndsReport report)
+    public void OnResponse(NodeId from, PartitionOffsetsReport report)
     {
         lock (_lock)
         {
             if (!_pendingRequests.TryGetValue(from, out Round? round)
-                || round.Number != report.Round || round.Positions.Length != report.Ends.Count)
+                || round.Number != report.Round || round.Positions.Length != report.Offsets.Count)
             {
                 return;
             }
@@ -71,11 +71,11 @@ internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers, long fi
             _pendingRequests.Remove(from);
             for (int i = 0; i < round.Positions.Length; i++)
             {
-                if (report.Ends[i].LogStart != Offset.None)
+                if (report.Offsets[i].LogStart != Offset.None)
                 {
                     RemotePosition remote = round.Positions[i];
                     _reports[(remote.Group, remote.Position.Partition)] =
-                        new RemoteEnd(remote.Position.Next, report.Ends[i], self.MonotonicMs);
+                        new RemoteEnd(remote.Position.Next, report.Offsets[i], self.MonotonicMs);
                 }
             }
         }

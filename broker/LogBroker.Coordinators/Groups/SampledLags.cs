@@ -190,7 +190,7 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
     {
         if (!_topics.TryGetValue(name, out TopicBounds? bounds) && hosted.Find(name) is { } topic)
         {
-            _topics[name] = bounds = new TopicBounds(topic.Info, new PartitionEnd?[topic.Partitions.Length]);
+            _topics[name] = bounds = new TopicBounds(topic.Info, new PartitionOffsets?[topic.Partitions.Length]);
             for (int i = 0; i < topic.Partitions.Length; i++)
             {
                 bounds.Partitions[i] = BoundsOf(new PartitionId(bounds.Id, i), topic.Partitions[i]);
@@ -200,7 +200,7 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
         return bounds;
     }
 
-    private PartitionEnd? BoundsOf(PartitionId id, HostedPartition partition)
+    private PartitionOffsets? BoundsOf(PartitionId id, HostedPartition partition)
     {
         if (partition.Replica is { View.Serves: true } replica)
         {
@@ -255,7 +255,7 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
     }
 
     /// <summary>The bounds of each partition; null where they are unknown.</summary>
-    private sealed record TopicBounds(TopicInfo Info, PartitionEnd?[] Partitions)
+    private sealed record TopicBounds(TopicInfo Info, PartitionOffsets?[] Partitions)
     {
         public string Name => Info.Name;
 
@@ -268,7 +268,8 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
     /// <summary>The first record of a backlog, as of a wall-clock time. <c>FirstMs</c> is 0 if none was found.</summary>
     private readonly record struct Lookup(Backlog Of, long AtMs, long FirstMs = 0, bool HasOnlyMarkers = false)
     {
-        public Lookup With(PartitionEnd end) => this with { FirstMs = end.FirstMs, HasOnlyMarkers = end.HighWatermark.Value <= Of.Next };
+        public Lookup With(PartitionOffsets end) =>
+            this with { FirstMs = end.FirstMs, HasOnlyMarkers = end.HighWatermark.Value <= Of.Next };
     }
 
     /// <summary>A group in one topic.</summary>

@@ -31,7 +31,7 @@ internal sealed record CoordinatorTopicPlan(CoordinatorKind Kind, int Partitions
         {
             ["delete.retention.ms"] = Text(DeleteRetentionMs), // CoordinatorStore relies on it
             ["durability"] = "fsync",
-            ["max.message.bytes"] = Text(Math.Min(BatchBytesMax, segmentBytes - EpochRow.Bytes)),
+            ["max.message.bytes"] = Text(Math.Min(BatchBytesMax, segmentBytes - EpochMarker.Bytes)),
             ["message.timestamp.type"] = "CreateTime",
             ["retention.bytes"] = "-1",
             ["retention.ms"] = "-1",

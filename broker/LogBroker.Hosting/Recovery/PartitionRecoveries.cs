@@ -190,10 +190,10 @@ internal sealed class PartitionRecoveries(
 
         Epoch last = chosen.Empties ? Epoch.None : best.End.Epoch; // no other log is a prefix of one with emptied batches
         var source = new RecoverySource(
-            new FormedVoter(best.Node, best.Directory), new Offset(chosen.Start), last, cluster.Metadata.Applied.Value);
+            new BootstrapVoter(best.Node, best.Directory), new Offset(chosen.Start), last, cluster.Metadata.Applied.Value);
         var at = new LogPosition(new Epoch(chosen.Epoch), new Offset(chosen.End));
         List<MetadataRecord> records = [new MetadataRecord.ReplicaChosen(partition.Id, at, source)];
-        if (!VoterSets.AreSame(partition.FinalNodes, [best.Node]))
+        if (!VoterSetRules.AreSame(partition.FinalNodes, [best.Node]))
         {
             records.Add(new MetadataRecord.TargetAssigned(partition.Id, partition.FinalNodes));
         }

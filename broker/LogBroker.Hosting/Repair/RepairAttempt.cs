@@ -143,7 +143,7 @@ internal sealed class RepairAttempt(
         Offset batch = search.Wanted.Offset;
         CopiesResponse? voter = _witnesses.VoterThatDeleted(search);
         CopiesResponse? leader = _witnesses.LeadersRefusal(search);
-        (Offset start, EpochRow? reset) = voter is null ? default : await parts.Files.Run(replica, () => Compare(voter));
+        (Offset start, EpochMarker? reset) = voter is null ? default : await parts.Files.Run(replica, () => Compare(voter));
         var evidence = new RepairEvidence
         {
             IsDeletedAndCommitted = start > batch,
@@ -176,10 +176,10 @@ internal sealed class RepairAttempt(
     }
 
     /// <summary>How much of a voter's start this log can adopt, and the voter's first marker if this log ends before that.</summary>
-    private (Offset Start, EpochRow? Reset) Compare(CopiesResponse voter)
+    private (Offset Start, EpochMarker? Reset) Compare(CopiesResponse voter)
     {
         Offset start = _log.AdoptableStart(new LogPosition(new Epoch(voter.StartEpoch), new Offset(voter.Start)), _highWatermark);
-        if (EpochRow.TryRead(voter.FirstBatchMarker.Span, out EpochRow first) != BatchFault.None)
+        if (EpochMarker.TryRead(voter.FirstBatchMarker.Span, out EpochMarker first) != BatchFault.None)
         {
             return (start, null);
         }
@@ -189,7 +189,7 @@ internal sealed class RepairAttempt(
         return (start, _log.EndsBefore(first, _highWatermark) ? first : null);
     }
 
-    private void Reset(EpochRow start, StateBatch batch)
+    private void Reset(EpochMarker start, StateBatch batch)
     {
         if (_storedEpoch < start.Epoch)
         {

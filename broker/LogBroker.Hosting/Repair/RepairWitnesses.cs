@@ -33,12 +33,12 @@ internal sealed class RepairWitnesses(
     /// <summary>False if the voters have changed since the batch, because earlier ones may have committed it.</summary>
     public bool AllOtherVotersLack(CopySearch search)
     {
-        EpochRow[] markers = [.. epochs.Markers.Where(marker => marker.Epoch >= search.Wanted.Epoch)];
-        VoterLists sets = partition.VoterSetsOf(markers.FirstOrDefault().Lists);
+        EpochMarker[] markers = [.. epochs.Markers.Where(marker => marker.Epoch >= search.Wanted.Epoch)];
+        VoterSets sets = partition.VoterSetsOf(markers.FirstOrDefault().VoterSets);
         bool Lacks(NodeId node) =>
             search.Refusals.GetValueOrDefault(node) is { HasVote: true, LacksBatch: true } response && IsOfSameRecovery(response.Epoch);
 
-        return markers.All(marker => marker.Lists == markers[0].Lists)
+        return markers.All(marker => marker.VoterSets == markers[0].VoterSets)
             && !sets.IsOnly(env.Self.Id)
             && sets.All.Where(node => node != env.Self.Id).All(Lacks);
     }

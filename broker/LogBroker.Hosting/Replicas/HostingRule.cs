@@ -10,15 +10,15 @@ internal static class HostingRule
 {
     /// <summary>
     /// Returns the id of the newest pending reassignment that includes the node. The replica must store this id before a leader adds it to
-    /// a voter set (R38). Returns <see cref="VoterLists.NoChange"/> for a node that is in the current assignment and in every later target,
-    /// because it never leaves the voter set, and for the metadata log, which is never deleted.
+    /// a voter set (R38). Returns <see cref="VoterSets.NoReassignment"/> for a node that is in the current assignment and in every later
+    /// target, because it never leaves the voter set, and for the metadata log, which is never deleted.
     /// </summary>
     public static long RequiredMoveId(PartitionInfo partition, NodeId node)
     {
         IReadOnlyList<ReplicaAssignment> pending = partition.Assignments.Pending;
         bool staysVoter = partition.Nodes.Contains(node) && pending.All(w => w.Nodes.Contains(node));
         ReplicaAssignment? newest = staysVoter || partition.IsMetadata ? null : pending.LastOrDefault(w => w.Nodes.Contains(node));
-        return newest?.ReassignmentId ?? VoterLists.NoChange;
+        return newest?.ReassignmentId ?? VoterSets.NoReassignment;
     }
 
     /// <summary>True if the replica must be deleted. Stale metadata deletes nothing, and every node keeps the metadata log.</summary>
@@ -29,8 +29,8 @@ internal static class HostingRule
     /// The voter sets in the replica's last epoch marker (the log entry that starts a leader epoch), or null. After the loss of a disk or
     /// state store, only they show that a later reassignment added the node back.
     /// </param>
-    public static bool MustDelete(PartitionInfo partition, NodeId node, long storedMoveId, VoterLists? voterSets) => !partition.IsMetadata
+    public static bool MustDelete(PartitionInfo partition, NodeId node, long storedMoveId, VoterSets? voterSets) => !partition.IsMetadata
         && partition.ReassignmentId > storedMoveId
         && !partition.Includes(node)
-        && !(voterSets is not null && voterSets.Change > partition.ReassignmentId && voterSets.Contains(node));
+        && !(voterSets is not null && voterSets.ReassignmentId > partition.ReassignmentId && voterSets.Contains(node));
 }

@@ -23,7 +23,8 @@ internal sealed class MetadataFollower(
     public async Task<BrokerError?> Start(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
         TopicInfo topic = MetadataPartition.TopicWith(
-            self.Settings.MetadataSegmentBytes, self.IsStandalone ? [new FormedVoter(self.Id, self.Directory)] : directory.Meta.FormedWith);
+            self.Settings.MetadataSegmentBytes,
+            self.IsStandalone ? [new BootstrapVoter(self.Id, self.Directory)] : directory.Meta.BootstrapVoters);
         HostedPartition partition = opener.Open(topic, 0, out _);
         if (partition is HostedPartition.Quarantined && HasPeers)
         {

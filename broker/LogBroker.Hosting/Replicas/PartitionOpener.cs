@@ -179,7 +179,7 @@ internal sealed class PartitionOpener(
     /// </summary>
     private bool IsHostedHere(PartitionInfo partition) => partition.IsMetadata
         || partition.Includes(env.Self.Id)
-        || ((partition.ReassignmentId != VoterLists.NoChange || _identities.Of(partition).ReassignmentId != VoterLists.NoChange)
+        || ((partition.ReassignmentId != VoterSets.NoReassignment || _identities.Of(partition).ReassignmentId != VoterSets.NoReassignment)
             && _identities.HasFiles(partition));
 
     /// <summary>

@@ -22,7 +22,7 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
     {
         RecoveredEnd recovery = partition.Topic.LastRecoveryOf(partition.Index)!.Value;
         ClosedLog closed = _replicaLogs.Of(partition);
-        bool isChosen = recovery.Source!.Replica == new FormedVoter(self.Id, self.ReplicaDirectory);
+        bool isChosen = recovery.Source!.Replica == new BootstrapVoter(self.Id, self.ReplicaDirectory);
         ChosenLog chosen = StoredChosenLog.Load(logs.State, partition.Id, recovery.Position.Epoch);
         if (isChosen && chosen.Lost is not null && TryEmpty(partition, chosen) is { } failure)
         {
@@ -117,7 +117,7 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
         log.MayUseHeadroom = true;
         _continued.DeleteBefore(log, new Offset(chosen.DeletedBefore));
         BrokerError? error =
-            log.Epochs.Last < epoch ? log.AppendMarker(epoch, self.WallClockMs, VoterLists.Of([self.Id], reassignmentId)) : null;
+            log.Epochs.Last < epoch ? log.AppendMarker(epoch, self.WallClockMs, VoterSets.Of([self.Id], reassignmentId)) : null;
         var batch = new StateBatch();
         if (error is null && !chosen.HasAllCommitted)
         {

@@ -29,7 +29,7 @@ internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, Dat
         foreach (PartitionInfo partition in partitions)
         {
             long moveId = HostingRule.RequiredMoveId(partition, self.Id);
-            if (moveId == VoterLists.NoChange)
+            if (moveId == VoterSets.NoReassignment)
             {
                 continue;
             }

@@ -31,7 +31,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
     }
 
     /// <summary>The same for a log that ends in this epoch, with these voter sets.</summary>
-    public bool HasFullVote(PartitionId id, ReplicaIdentity identity, Epoch last, VoterLists sets) =>
+    public bool HasFullVote(PartitionId id, ReplicaIdentity identity, Epoch last, VoterSets sets) =>
         Votes.IsFull(identity.HasVotingRights, StoredDoubt.Exists(logs.State, id, last), sets.IsOnly(self.Id));
 
     /// <summary>An offset before which a closed log is committed. A sole voter has committed all that it has flushed.</summary>
@@ -165,7 +165,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
         }
 
         var batch = new StateBatch();
-        VoterLists sets = self.IsStandalone ? VoterLists.Of([self.Id]) : partition.VoterSetsOf(log.Epochs.LastVoters);
+        VoterSets sets = self.IsStandalone ? VoterSets.Of([self.Id]) : partition.VoterSetsOf(log.Epochs.LastVoters);
         if (sets.IsOnly(self.Id))
         {
             bool lacksCommitted = HardStateStore.LoadHighWatermark(logs.State, partition.Id) > log.Bounds.End
@@ -245,7 +245,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
             return false;
         }
 
-        var replay = MetadataReplay.Begin(self.Settings, directory.Meta.FormedWith);
+        var replay = MetadataReplay.Begin(self.Settings, directory.Meta.BootstrapVoters);
         log.RaiseHighWatermark(log.Bounds.End); // only to make the whole log readable; not stored
         return replay.Apply(log, log.Bounds.End) is null && replay.Snapshot is not null;
     }
@@ -258,8 +258,8 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
             return false;
         }
 
-        VoterLists sets = partition.VoterSetsOf(tail.VoterSets);
-        return sets.IsOnly(self.Id) && partition.ReassignmentId <= sets.Change;
+        VoterSets sets = partition.VoterSetsOf(tail.VoterSets);
+        return sets.IsOnly(self.Id) && partition.ReassignmentId <= sets.ReassignmentId;
     }
 
     /// <summary>

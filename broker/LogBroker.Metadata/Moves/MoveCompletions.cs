@@ -19,7 +19,7 @@ internal sealed class MoveCompletions(LocalNode self, PeerRouter peers, IBrokerT
 
     // The state that the last follow-up saw.
     private long _followedUpTo;
-    private long _followedChangeAt = VoterLists.NoChange;
+    private long _followedChangeAt = VoterSets.NoReassignment;
 
     private bool IsFollowUpDue
     {

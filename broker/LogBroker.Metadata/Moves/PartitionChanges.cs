@@ -68,7 +68,7 @@ internal static class PartitionChanges
             return PartitionErrors.UnknownTopic(unknown);
         }
 
-        int nodes = Math.Min(VoterLists.NodesMax, map.Nodes.Count(n => !n.IsLeaving));
+        int nodes = Math.Min(VoterSets.NodesMax, map.Nodes.Count(n => !n.IsLeaving));
         if (request.Replicas < 0 || request.Replicas > nodes)
         {
             return new BrokerError(
@@ -109,11 +109,11 @@ internal static class PartitionChanges
             return MoveErrors.Invalid($"no node is named for partition {partition.Name}; it needs at least one");
         }
 
-        if (nodes.Count > VoterLists.NodesMax)
+        if (nodes.Count > VoterSets.NodesMax)
         {
             return new BrokerError(
                 ErrorCode.InvalidReplicationFactor,
-                $"{nodes.Count} nodes are named for partition {partition.Name}; it can have at most {VoterLists.NodesMax}");
+                $"{nodes.Count} nodes are named for partition {partition.Name}; it can have at most {VoterSets.NodesMax}");
         }
 
         if (nodes.Distinct().Count() < nodes.Count)

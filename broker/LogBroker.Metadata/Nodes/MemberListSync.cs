@@ -38,12 +38,12 @@ internal sealed class MemberListSync(
     {
         MetaFile meta = directory.Meta;
         members = null;
-        if (!meta.IsFormed)
+        if (!meta.IsBootstrapped)
         {
             return null;
         }
 
-        members = MembersFile.Read(disk, directory, out bool isDamaged) ?? KnownNodes.OfBootstrap(meta.ClusterId, meta.FormedWith);
+        members = MembersFile.Read(disk, directory, out bool isDamaged) ?? KnownNodes.OfBootstrap(meta.ClusterId, meta.BootstrapVoters);
         if (isDamaged)
         {
             MembershipLog.MembersFileDamaged(log, MembersFile.PathOf(directory));
@@ -118,7 +118,7 @@ internal sealed class MemberListSync(
         _followed = (cluster.Members, cluster.Removed, IsInUse);
         Nodes.Applied(new ClusterMembers(
             directory.Meta.ClusterId,
-            directory.Meta.FormedWith,
+            directory.Meta.BootstrapVoters,
             cluster.Members,
             [.. cluster.Removed.TakeLast(ClusterMembers.NodesMax)],
             IsInUse ? cluster.Metadata.Applied.Value : 0));

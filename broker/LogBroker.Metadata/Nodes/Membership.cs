@@ -54,8 +54,8 @@ internal sealed class Membership(
             case BootstrapQuery when Nodes.CurrentMembers is { HasDynamicMembership: true } members:
                 peers.Send(from.Node, new MemberListUpdate(members));
                 break;
-            case BootstrapQuery when meta.IsFormed:
-                peers.Send(from.Node, new ClusterOffered(meta.ClusterId, meta.FormedWith));
+            case BootstrapQuery when meta.IsBootstrapped:
+                peers.Send(from.Node, new ClusterOffered(meta.ClusterId, meta.BootstrapVoters));
                 break;
             case BootstrapQuery when MayBootstrap:
                 peers.Send(from.Node, new BootstrapReport(IsEmpty: true, null));
@@ -63,7 +63,7 @@ internal sealed class Membership(
             case BootstrapReport { IsEmpty: true } when MayBootstrap && LowestNode == self.Id:
                 threads.Start(() => OnPeerEmpty(from));
                 break;
-            case ClusterOffered offer when !meta.IsFormed:
+            case ClusterOffered offer when !meta.IsBootstrapped:
                 threads.Start(() => Join(offer));
                 break;
             case ClusterOffered offer when offer.Cluster != meta.ClusterId:
@@ -96,7 +96,7 @@ internal sealed class Membership(
         {
             QueryEmptyPeers();
         }
-        else if (!directory.Meta.IsFormed)
+        else if (!directory.Meta.IsBootstrapped)
         {
             threads.Start(JoinByMemberList);
         }
@@ -217,7 +217,7 @@ internal sealed class Membership(
     private Task OnPeerEmpty(PeerIdentity? peer) => changes.Run(async () =>
     {
         ClusterSettings settings = Settings;
-        if (directory.Meta.IsFormed || (peer is not null && settings.Nodes.All(n => n.Node != peer.Node)))
+        if (directory.Meta.IsBootstrapped || (peer is not null && settings.Nodes.All(n => n.Node != peer.Node)))
         {
             return;
         }
@@ -234,10 +234,10 @@ internal sealed class Membership(
             return;
         }
 
-        FormedVoter[] voters =
+        BootstrapVoter[] voters =
         [
             .. settings.Nodes.OrderBy(n => n.Node.Value)
-                .Select(n => new FormedVoter(n.Node, n.Node == self.Id ? self.Directory : _emptyPeers[n.Node].Directory)),
+                .Select(n => new BootstrapVoter(n.Node, n.Node == self.Id ? self.Directory : _emptyPeers[n.Node].Directory)),
         ];
         var offer = new ClusterOffered(new ClusterId(self.Settings.NewId()), voters);
         if (!Nodes.TrySetBootstrapMembers(KnownNodes.OfBootstrap(offer.Cluster, voters)))
@@ -246,8 +246,8 @@ internal sealed class Membership(
         }
 
         await PersistMembership();
-        ControlLog.Formed(self.Log, offer.Cluster.ToString(), string.Join(", ", voters.Select(v => v.Node)));
-        foreach (FormedVoter voter in voters.Where(v => v.Node != self.Id))
+        ControlLog.Bootstrapped(self.Log, offer.Cluster.ToString(), string.Join(", ", voters.Select(v => v.Node)));
+        foreach (BootstrapVoter voter in voters.Where(v => v.Node != self.Id))
         {
             peers.Send(voter.Node, offer);
         }
@@ -257,7 +257,7 @@ internal sealed class Membership(
     private Task Join(ClusterOffered offer) => changes.Run(async () =>
     {
         NodeId[] configured = [.. Settings.Nodes.Select(n => n.Node).Order(ById)];
-        bool matchesConfiguration = offer.FormedWith.Select(v => v.Node).Order(ById).SequenceEqual(configured);
+        bool matchesConfiguration = offer.BootstrapVoters.Select(v => v.Node).Order(ById).SequenceEqual(configured);
         if (Nodes is not { CurrentMembers: null, ClusterWithoutThisNode: null })
         {
             return;
@@ -266,11 +266,12 @@ internal sealed class Membership(
         if (!matchesConfiguration)
         {
             ControlLog.OtherNodes(
-                self.Log, offer.Cluster.ToString(), string.Join(", ", offer.FormedWith.Select(v => v.Node)), string.Join(", ", configured));
+                self.Log, offer.Cluster.ToString(), string.Join(", ", offer.BootstrapVoters.Select(v => v.Node)),
+                string.Join(", ", configured));
             return;
         }
 
-        if (Nodes.TrySetBootstrapMembers(KnownNodes.OfBootstrap(offer.Cluster, offer.FormedWith)))
+        if (Nodes.TrySetBootstrapMembers(KnownNodes.OfBootstrap(offer.Cluster, offer.BootstrapVoters)))
         {
             LogJoined(await PersistMembership());
         }
@@ -279,7 +280,7 @@ internal sealed class Membership(
     /// <summary>Joins the cluster whose member list includes this node.</summary>
     private Task JoinByMemberList() => changes.Run(async () =>
     {
-        if (!directory.Meta.IsFormed)
+        if (!directory.Meta.IsBootstrapped)
         {
             LogJoined(await PersistMembership());
         }
@@ -288,7 +289,7 @@ internal sealed class Membership(
     private void LogJoined(ClusterMembers members)
     {
         ControlLog.Joined(self.Log, members.Cluster.ToString(), string.Join(", ", members.Members.Select(m => m.Node)));
-        if (members.FormedWith.Any(v => v.Node == self.Id && v.Directory != self.ReplicaDirectory))
+        if (members.BootstrapVoters.Any(v => v.Node == self.Id && v.Directory != self.ReplicaDirectory))
         {
             ControlLog.JoinedWiped(self.Log, members.Cluster.ToString());
         }
@@ -306,7 +307,7 @@ internal sealed class Membership(
         try
         {
             _memberListSync.Store(members);
-            directory.Join(members.Cluster, members.FormedWith);
+            directory.Join(members.Cluster, members.BootstrapVoters);
         }
         catch (DiskException e)
         {

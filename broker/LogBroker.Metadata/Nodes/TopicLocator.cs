@@ -27,7 +27,7 @@ internal sealed class TopicLocator(LocalNode self, PeerRouter peers, ClusterView
 
     private PartitionLocation LocationOf(TopicInfo topic, HostedPartition partition)
     {
-        LedBy leadership = peers.Liveness?.LeaderOf(new PartitionId(topic.Id, partition.Index)) ?? default;
+        KnownLeader leadership = peers.Liveness?.LeaderOf(new PartitionId(topic.Id, partition.Index)) ?? default;
         if (partition.Replica is not { Log.CloseReason: null } replica)
         {
             return LocationOf(topic, partition.Index, leadership, isReported: true);
@@ -37,14 +37,15 @@ internal sealed class TopicLocator(LocalNode self, PeerRouter peers, ClusterView
         ReplicaView view = replica.AdvertisedView;
         if (view.Leader == self.Id)
         {
-            return LocationOf(topic, partition.Index, new LedBy(view.Leader, view.Epoch) { Lagging = replica.Lagging }, isReported: true);
+            return LocationOf(
+                topic, partition.Index, new KnownLeader(view.Leader, view.Epoch) { Lagging = replica.Lagging }, isReported: true);
         }
 
         bool isAnnounced = view.Leader == leadership.Node && view.Epoch == leadership.Epoch;
-        return LocationOf(topic, partition.Index, isAnnounced ? leadership : new LedBy(view.Leader, view.Epoch), isAnnounced);
+        return LocationOf(topic, partition.Index, isAnnounced ? leadership : new KnownLeader(view.Leader, view.Epoch), isAnnounced);
     }
 
-    private PartitionLocation LocationOf(TopicInfo topic, int index, LedBy leadership, bool isReported)
+    private PartitionLocation LocationOf(TopicInfo topic, int index, KnownLeader leadership, bool isReported)
     {
         IReadOnlyList<NodeId> replicas = topic.ReplicasOf(index, leadership.Node);
         return new PartitionLocation(leadership.Node, leadership.Epoch, replicas, InSync(replicas, leadership, isReported));
@@ -54,7 +55,7 @@ internal sealed class TopicLocator(LocalNode self, PeerRouter peers, ClusterView
     /// The leader's in-sync replicas, minus unreachable nodes: this node detects a failed peer sooner. Without a report from a reachable
     /// leader, no follower is known to be in sync.
     /// </summary>
-    private IReadOnlyList<NodeId> InSync(IReadOnlyList<NodeId> replicas, LedBy leadership, bool isReported)
+    private IReadOnlyList<NodeId> InSync(IReadOnlyList<NodeId> replicas, KnownLeader leadership, bool isReported)
     {
         if (!isReported || !peers.IsReachable(leadership.Node))
         {

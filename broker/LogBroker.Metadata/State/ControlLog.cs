@@ -12,7 +12,7 @@ internal static partial class ControlLog
     public static partial void TopicChanged(ILogger log, string topic, string change);
 
     [LoggerMessage(3019, LogLevel.Information, "Cluster {Cluster} formed of the nodes {Nodes}")]
-    public static partial void Formed(ILogger log, string cluster, string nodes);
+    public static partial void Bootstrapped(ILogger log, string cluster, string nodes);
 
     [LoggerMessage(3020, LogLevel.Information, "Joined cluster {Cluster} of the nodes {Nodes}")]
     public static partial void Joined(ILogger log, string cluster, string nodes);

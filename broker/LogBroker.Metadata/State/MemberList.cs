@@ -20,7 +20,7 @@ public sealed record MemberList(
 {
     /// <summary>The member list at cluster bootstrap.</summary>
     public static MemberList Of(IReadOnlyList<NodeId> founders) =>
-        new([.. founders.OrderBy(n => n.Value).Select(n => new ClusterNode(n, ""))], founders, [], [], VoterLists.NoChange);
+        new([.. founders.OrderBy(n => n.Value).Select(n => new ClusterNode(n, ""))], founders, [], [], VoterSets.NoReassignment);
 
     /// <summary>True for a member.</summary>
     public bool Has(NodeId node) => Members.Any(m => m.Node == node);

@@ -484,7 +484,7 @@ public abstract record MetadataRecord
         foreach (PartitionPlacement placement in placed.Placements)
         {
             WriteInt16(to, placement.Voters.Count);
-            foreach (FormedVoter voter in placement.Voters)
+            foreach (BootstrapVoter voter in placement.Voters)
             {
                 WriteInt32(to, voter.Node.Value);
                 WriteGuid(to, voter.Directory.Value);
@@ -553,7 +553,7 @@ public abstract record MetadataRecord
 
         public Guid Guid() => new(Take(16), bigEndian: true);
 
-        public FormedVoter Voter() => new(new NodeId(Int32()), new DirectoryId(Guid()));
+        public BootstrapVoter Voter() => new(new NodeId(Int32()), new DirectoryId(Guid()));
 
         public NodeRecord Node() =>
             new(new NodeId(Int32()), new DirectoryId(Guid()), String(), String(), String(), String());
@@ -563,7 +563,7 @@ public abstract record MetadataRecord
             var placements = new List<PartitionPlacement>();
             for (int left = Int16(); left > 0 && !_isTruncated; left--)
             {
-                var voters = new List<FormedVoter>();
+                var voters = new List<BootstrapVoter>();
                 for (int votersLeft = Int16(); votersLeft > 0 && !_isTruncated; votersLeft--)
                 {
                     voters.Add(Voter());

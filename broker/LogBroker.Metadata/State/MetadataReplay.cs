@@ -38,11 +38,11 @@ internal sealed class MetadataReplay(MetadataState state, IReadOnlyList<ClusterF
 
     /// <summary>Begins with the state before the first record, to read a log or a backup that no replica has open.</summary>
     public static MetadataReplay Begin(
-        NodeDefaults defaults, int segmentBytes, IReadOnlyList<FormedVoter> voters, IReadOnlyList<ClusterFeature> features) =>
+        NodeDefaults defaults, int segmentBytes, IReadOnlyList<BootstrapVoter> voters, IReadOnlyList<ClusterFeature> features) =>
         new(new MetadataState(defaults, MetadataPartition.TopicWith(segmentBytes, voters)), features);
 
     /// <summary>As the other overload, with a node's settings.</summary>
-    public static MetadataReplay Begin(NodeSettings node, IReadOnlyList<FormedVoter> voters) =>
+    public static MetadataReplay Begin(NodeSettings node, IReadOnlyList<BootstrapVoter> voters) =>
         Begin(NodeDefaults.Of(node), node.MetadataSegmentBytes, voters, node.SupportedFeatures);
 
     /// <summary>Applies a log's records up to a limit. Returns an error if one is unreadable.</summary>

@@ -20,7 +20,7 @@ internal readonly record struct PartitionInfo(TopicInfo Topic, int Index)
     public IReadOnlyList<NodeId> Nodes => Topic.NodesOf(Index);
 
     /// <summary>The reassignment id of <see cref="Nodes"/>.</summary>
-    public long ReassignmentId => Assignments.Current?.ReassignmentId ?? VoterLists.NoChange;
+    public long ReassignmentId => Assignments.Current?.ReassignmentId ?? VoterSets.NoReassignment;
 
     /// <summary>The newest pending target assignment, or null.</summary>
     public ReplicaAssignment? Target => Topic.TargetOf(Index);
@@ -39,7 +39,7 @@ internal readonly record struct PartitionInfo(TopicInfo Topic, int Index)
     public bool Includes(NodeId node) => Nodes.Contains(node) || Assignments.Pending.Any(w => w.Nodes.Contains(node));
 
     /// <summary>The voter sets of an epoch marker; the initial ones if it has none (R31 in docs/internals/replication.md).</summary>
-    public VoterLists VoterSetsOf(VoterLists? ofMarker) => ofMarker ?? VoterLists.Of(Topic.Placements[Index].Nodes);
+    public VoterSets VoterSetsOf(VoterSets? ofMarker) => ofMarker ?? VoterSets.Of(Topic.Placements[Index].Nodes);
 
     /// <summary>The topic with a new target assignment for this partition.</summary>
     public TopicInfo WithTarget(ReplicaAssignment target, long timeMs) =>

@@ -66,7 +66,7 @@ internal static class TopicSnapshotCodec
 
     public static Stored.Directory Write(NodeId node, DirectoryId directory) => new() { Node = node.Value, Id = directory.Value.ToBytes() };
 
-    public static FormedVoter Read(Stored.Directory stored) => new(new NodeId(stored.Node), new DirectoryId(stored.Id.ToId()));
+    public static BootstrapVoter Read(Stored.Directory stored) => new(new NodeId(stored.Node), new DirectoryId(stored.Id.ToId()));
 
     private static Stored.Placement Write(PartitionPlacement placement) =>
         new() { Voters = { placement.Voters.Select(voter => Write(voter.Node, voter.Directory)) } };

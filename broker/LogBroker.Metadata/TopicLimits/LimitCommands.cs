@@ -27,7 +27,7 @@ internal sealed class LimitCommands(
                 + $"{Limits.TopicNameCharsMax} of a-z, A-Z, 0-9, '.', '_' and '-', or only '{PrefixLimits.AllTopics}' for all topics",
             { PartitionsMax: < 0 } => $"partitions {limits.PartitionsMax} is below 0; leave it out for no limit",
             { BytesMax: < 0 } => $"bytes {limits.BytesMax} is below 0; leave it out for no limit",
-            { ReplicasMin: < 1 or > VoterLists.NodesMax } => $"min-replicas {limits.ReplicasMin} is outside 1 to {VoterLists.NodesMax}",
+            { ReplicasMin: < 1 or > VoterSets.NodesMax } => $"min-replicas {limits.ReplicasMin} is outside 1 to {VoterSets.NodesMax}",
             _ => null,
         };
         return problem is null ? null : new BrokerError(ErrorCode.InvalidArgument, problem);

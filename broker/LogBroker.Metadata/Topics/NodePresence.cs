@@ -31,5 +31,5 @@ internal readonly record struct NodePresence(bool IsAvailable, DirectoryId? Dire
     }
 
     /// <summary>The node as a voter of a new partition.</summary>
-    public FormedVoter AsVoter(NodeRecord registered) => new(registered.Node, Directory ?? registered.Directory);
+    public BootstrapVoter AsVoter(NodeRecord registered) => new(registered.Node, Directory ?? registered.Directory);
 }

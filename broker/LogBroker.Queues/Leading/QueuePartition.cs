@@ -250,7 +250,7 @@ internal sealed class QueuePartition
     private long EndOfEpoch(int epoch)
     {
         LogBounds bounds = Replica.Log.Bounds;
-        EpochRow[] later = [.. Replica.Log.Epochs.Markers.Where(marker => epoch > 0 && marker.Epoch.Value > epoch)];
+        EpochMarker[] later = [.. Replica.Log.Epochs.Markers.Where(marker => epoch > 0 && marker.Epoch.Value > epoch)];
         return Offset.Max(bounds.LogStart, later is [var next, ..] ? Offset.Min(next.Start, bounds.End) : bounds.End).Value;
     }
 

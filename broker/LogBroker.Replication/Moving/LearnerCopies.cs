@@ -98,7 +98,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         // A learner outside the target is left over from a reassignment, or belongs to one that this node has not read yet.
         bool isServed = _targetLearners.Contains(peer.Node)
             ? HasSlot || peer.IsKeepingUp || IsStalled(peer.Node)
-            : peer.ReassignmentId <= replica.Core.VoterConfig.Change;
+            : peer.ReassignmentId <= replica.Core.VoterConfig.ReassignmentId;
         long rate = replica.Env.MoveBytesPerSecond();
         if (!isServed || rate == 0)
         {

@@ -14,7 +14,7 @@ namespace LogBroker.Replication;
 /// <param name="voterSets">The current voter set.</param>
 /// <param name="target">The target assignment.</param>
 internal sealed class TargetReadiness(
-    ReplicaContext replica, LearnerCopies copies, ProgressWatch voters, VoterLists voterSets, ReplicaAssignment target)
+    ReplicaContext replica, LearnerCopies copies, ProgressWatch voters, VoterSets voterSets, ReplicaAssignment target)
 {
     /// <summary>How long a change waits for its learners to be almost fully caught up, because producers wait for the remainder.</summary>
     private const int CatchUpWaitMs = 1_000;
@@ -23,7 +23,7 @@ internal sealed class TargetReadiness(
     private long? _readySinceMs;
 
     /// <summary>True if this instance was created for the given voter set and target.</summary>
-    public bool Matches(VoterLists otherSets, ReplicaAssignment otherTarget) =>
+    public bool Matches(VoterSets otherSets, ReplicaAssignment otherTarget) =>
         ReferenceEquals(voterSets, otherSets) && target.ReassignmentId == otherTarget.ReassignmentId;
 
     /// <summary>Updates the copies to learners. Returns null if the change may start, else the obstacle and its node.</summary>
@@ -47,7 +47,7 @@ internal sealed class TargetReadiness(
 
     /// <summary>A learner of the metadata partition is never deleted, so its reassignment id does not matter.</summary>
     private bool IsReady(NodeId learner, int ticksMax) =>
-        replica.Core.IsReady(learner, replica.IsMetadata ? VoterLists.NoChange : target.ReassignmentId, ticksMax);
+        replica.Core.IsReady(learner, replica.IsMetadata ? VoterSets.NoReassignment : target.ReassignmentId, ticksMax);
 
     private MoveCause? ObstacleOfLearner(NodeId learner)
     {
@@ -67,13 +67,13 @@ internal sealed class TargetReadiness(
 
     private (MoveCause, NodeId)? ObstacleOfVoters()
     {
-        if (!VoterSets.HasMajority(voterSets.Voters, IsInSync))
+        if (!VoterSetRules.HasMajority(voterSets.Voters, IsInSync))
         {
             return (MoveCause.NoMajority, NodeId.None);
         }
 
         bool Counts(NodeId node) => _learners.Contains(node) || IsInSync(node);
-        return VoterSets.HasMajority(target.Nodes, Counts) ? null : (MoveCause.VoterOutOfSync, target.Nodes.First(n => !Counts(n)));
+        return VoterSetRules.HasMajority(target.Nodes, Counts) ? null : (MoveCause.VoterOutOfSync, target.Nodes.First(n => !Counts(n)));
     }
 
     private (MoveCause, NodeId)? ObstacleOfLag(long nowMs)

@@ -100,14 +100,14 @@ internal sealed class VoterChange
     }
 
     /// <summary>The target with the highest reassignment id, including the one in a joint configuration's marker.</summary>
-    private ReplicaAssignment? LatestTarget(TopicInfo topic, VoterLists sets)
+    private ReplicaAssignment? LatestTarget(TopicInfo topic, VoterSets sets)
     {
-        if (topic.TargetOf(_replica.Index) is { } target && target.ReassignmentId >= sets.Change)
+        if (topic.TargetOf(_replica.Index) is { } target && target.ReassignmentId >= sets.ReassignmentId)
         {
             return target;
         }
 
-        return sets.IsJoint ? new ReplicaAssignment(sets.Next, sets.Change) : null;
+        return sets.IsJoint ? new ReplicaAssignment(sets.Next, sets.ReassignmentId) : null;
     }
 
     /// <summary>
@@ -118,21 +118,23 @@ internal sealed class VoterChange
     private SettledVoters? SettledVotersIfReached(ReplicaAssignment? target)
     {
         RaftCore core = _replica.Core;
-        VoterLists sets = core.VoterConfig;
-        if (!core.IsMarkerCommitted || sets.IsJoint || target?.ReassignmentId != sets.Change
-            || !VoterSets.AreSame(sets.Voters, target.Nodes))
+        VoterSets sets = core.VoterConfig;
+        if (!core.IsMarkerCommitted || sets.IsJoint || target?.ReassignmentId != sets.ReassignmentId
+            || !VoterSetRules.AreSame(sets.Voters, target.Nodes))
         {
             return null;
         }
 
-        return _settled?.Epoch == core.Epoch ? _settled : new SettledVoters(core.Epoch, new ReplicaAssignment(sets.Voters, sets.Change));
+        return _settled?.Epoch == core.Epoch
+            ? _settled
+            : new SettledVoters(core.Epoch, new ReplicaAssignment(sets.Voters, sets.ReassignmentId));
     }
 
     private (MoveCause, NodeId) Advance(ReplicaAssignment target, long nowMs)
     {
         RaftCore core = _replica.Core;
-        VoterLists sets = core.VoterConfig;
-        bool keepsNodes = !sets.IsJoint && VoterSets.AreSame(sets.Voters, target.Nodes);
+        VoterSets sets = core.VoterConfig;
+        bool keepsNodes = !sets.IsJoint && VoterSetRules.AreSame(sets.Voters, target.Nodes);
         if (!core.IsMarkerCommitted || sets.IsJoint || keepsNodes)
         {
             _readiness = null;
@@ -151,14 +153,14 @@ internal sealed class VoterChange
 
         if (keepsNodes)
         {
-            return Renew(VoterLists.Of(target.Nodes, target.ReassignmentId));
+            return Renew(VoterSets.Of(target.Nodes, target.ReassignmentId));
         }
 
         return sets.IsJoint ? LeaveJoint(sets, target, nowMs) : EnterJoint(sets, target, nowMs);
     }
 
     /// <summary>Starts the change from a single voter set. A departing leader first transfers to a voter that stays, if any.</summary>
-    private (MoveCause, NodeId) EnterJoint(VoterLists sets, ReplicaAssignment target, long nowMs)
+    private (MoveCause, NodeId) EnterJoint(VoterSets sets, ReplicaAssignment target, long nowMs)
     {
         if (_readiness?.Matches(sets, target) != true)
         {
@@ -180,11 +182,11 @@ internal sealed class VoterChange
         NodeId successor = transfers ? target.Nodes.FirstOrDefault(n => readiness.IsInSync(n) && MayLead(n), NodeId.None) : NodeId.None;
         return successor != NodeId.None
             ? TransferTo(successor, nowMs)
-            : Renew(new VoterLists(sets.Voters, target.Nodes, target.ReassignmentId));
+            : Renew(new VoterSets(sets.Voters, target.Nodes, target.ReassignmentId));
     }
 
     /// <summary>Starts a change that adds no replica. No copy verifies the log then, so a leader that stays scrubs its own (R38).</summary>
-    private (MoveCause, NodeId) Shrink(VoterLists sets, ReplicaAssignment target, TargetReadiness readiness, long nowMs)
+    private (MoveCause, NodeId) Shrink(VoterSets sets, ReplicaAssignment target, TargetReadiness readiness, long nowMs)
     {
         if (!target.Nodes.Contains(_replica.Self.Id))
         {
@@ -192,20 +194,20 @@ internal sealed class VoterChange
         }
 
         return _replica.Hooks.MayRemoveReplicas(target.ReassignmentId)
-            ? Renew(new VoterLists(sets.Voters, target.Nodes, target.ReassignmentId))
+            ? Renew(new VoterSets(sets.Voters, target.Nodes, target.ReassignmentId))
             : (MoveCause.Scrubbing, NodeId.None);
     }
 
     /// <summary>Leaves a joint configuration for the target, or else for the old set. The leader must be in that set (R33).</summary>
-    private (MoveCause, NodeId) LeaveJoint(VoterLists sets, ReplicaAssignment target, long nowMs)
+    private (MoveCause, NodeId) LeaveJoint(VoterSets sets, ReplicaAssignment target, long nowMs)
     {
-        if (VoterSets.AreSame(sets.Next, target.Nodes) && sets.Next.Contains(_replica.Self.Id) && _producersFirst.MustWait(nowMs))
+        if (VoterSetRules.AreSame(sets.Next, target.Nodes) && sets.Next.Contains(_replica.Self.Id) && _producersFirst.MustWait(nowMs))
         {
             return (MoveCause.Changing, NodeId.None);
         }
 
-        bool isOneOfThem = VoterSets.AreSame(sets.Next, target.Nodes) || VoterSets.AreSame(sets.Voters, target.Nodes);
-        VoterLists next = isOneOfThem ? VoterLists.Of(target.Nodes, target.ReassignmentId) : sets with { Next = [] };
+        bool isOneOfThem = VoterSetRules.AreSame(sets.Next, target.Nodes) || VoterSetRules.AreSame(sets.Voters, target.Nodes);
+        VoterSets next = isOneOfThem ? VoterSets.Of(target.Nodes, target.ReassignmentId) : sets with { Next = [] };
         if (next.Contains(_replica.Self.Id))
         {
             return Renew(next);
@@ -240,7 +242,7 @@ internal sealed class VoterChange
         return (MoveCause.Transferring, successor);
     }
 
-    private (MoveCause, NodeId) Renew(VoterLists sets)
+    private (MoveCause, NodeId) Renew(VoterSets sets)
     {
         _replica.Core.RenewEpoch(sets);
         return (MoveCause.Changing, NodeId.None);

@@ -22,7 +22,7 @@ internal static partial class ReplicationLog
     public static partial void CatchUpUnreadable(ILogger log, string partition, string position, int node, Exception cause);
 
     [LoggerMessage(3018, LogLevel.Information, "This node's replica of {Partition} was readmitted and can vote again")]
-    public static partial void Readmitted(ILogger log, string partition);
+    public static partial void VotingRightsRegained(ILogger log, string partition);
 
     [LoggerMessage(3032, LogLevel.Error,
         "Partition {Partition} has records before {Position} that its other replicas lost in a power failure, because its durability is "

@@ -8,7 +8,7 @@ namespace LogBroker.Replication;
 /// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 /// <param name="Cluster">The cluster.</param>
-/// <param name="FormedWith">The nodes that bootstrapped the cluster, with their directory ids at that time (R27).</param>
+/// <param name="BootstrapVoters">The nodes that bootstrapped the cluster, with their directory ids at that time (R27).</param>
 /// <param name="Members">The nodes that belong to it, in order of id. An address is "" while it is not known.</param>
 /// <param name="Removed">The nodes that were removed. One that was added again is among the members too.</param>
 /// <param name="Version">
@@ -17,7 +17,7 @@ namespace LogBroker.Replication;
 /// </param>
 public sealed record ClusterMembers(
     ClusterId Cluster,
-    IReadOnlyList<FormedVoter> FormedWith,
+    IReadOnlyList<BootstrapVoter> BootstrapVoters,
     IReadOnlyList<ClusterNode> Members,
     IReadOnlyList<RemovedDirectory> Removed,
     long Version)
@@ -91,7 +91,7 @@ public sealed record ClusterMembers(
 
     /// <summary>The copy for an unauthenticated non-member, which reveals only whether that node was removed.</summary>
     public ClusterMembers ForNonMember(NodeId node) =>
-        this with { FormedWith = [], Members = [], Removed = [.. Removed.Where(r => r.Node == node)] };
+        this with { BootstrapVoters = [], Members = [], Removed = [.. Removed.Where(r => r.Node == node)] };
 
     /// <summary>True when both lists have the same nodes and addresses, and the same history of restores and recoveries.</summary>
     public bool HasSameNodes(ClusterMembers other) => HasDynamicMembership == other.HasDynamicMembership

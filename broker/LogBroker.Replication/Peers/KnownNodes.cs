@@ -71,7 +71,7 @@ internal sealed class KnownNodes
     }
 
     /// <summary>The member list of a cluster whose membership has not changed since bootstrap.</summary>
-    public static ClusterMembers OfBootstrap(ClusterId cluster, IReadOnlyList<FormedVoter> bootstrapVoters) =>
+    public static ClusterMembers OfBootstrap(ClusterId cluster, IReadOnlyList<BootstrapVoter> bootstrapVoters) =>
         new(cluster, bootstrapVoters, [.. bootstrapVoters.Select(v => new ClusterNode(v.Node, ""))], [], 0);
 
     /// <summary>HOST:PORT at which a node is dialed, also this one; "" when that is not known.</summary>

@@ -36,7 +36,7 @@ internal static class MembersFile
 
         using IDiskFile file = disk.Open(path, DiskAccess.ReadOnly);
         var text = new byte[Math.Min(file.Length, BytesMax)];
-        ClusterMembers? members = Decode(text.AsMemory(0, file.Read(0, text)), meta.FormedWith);
+        ClusterMembers? members = Decode(text.AsMemory(0, file.Read(0, text)), meta.BootstrapVoters);
         isDamaged = members is null;
 
         // A file of another cluster remains if the node crashed between writing it and meta.json, and then joined elsewhere.
@@ -105,7 +105,7 @@ internal static class MembersFile
         json.WriteEndArray();
     }
 
-    private static ClusterMembers? Decode(ReadOnlyMemory<byte> text, IReadOnlyList<FormedVoter> bootstrapVoters)
+    private static ClusterMembers? Decode(ReadOnlyMemory<byte> text, IReadOnlyList<BootstrapVoter> bootstrapVoters)
     {
         static NodeId NodeOf(JsonElement entry) => new(entry.GetProperty("nodeId").GetInt32());
         static string TextOf(JsonElement entry, string field) => entry.GetProperty(field).GetString() ?? "";

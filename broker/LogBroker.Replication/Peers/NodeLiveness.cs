@@ -156,8 +156,8 @@ internal sealed class NodeLiveness
                 peer.Boot = from.Boot;
                 peer.ReceivedSequence = 0;
                 peer.EchoTick = null;
-                peer.Led = [];
-                peer.LedDigest = 0;
+                peer.Leaderships = [];
+                peer.LeadershipsDigest = 0;
                 peer.LaggingDigest = 0;
                 peer.ListConfirmedRound = 0;
                 _version++;
@@ -189,20 +189,21 @@ internal sealed class NodeLiveness
             }
 
             UpdateReachable();
-            bool isLedListCurrent = heartbeat.LedDigest == peer.LedDigest
-                && heartbeat.LedCount == peer.Led.Count
+            bool areLeadershipsCurrent = heartbeat.LeadershipsDigest == peer.LeadershipsDigest
+                && heartbeat.LeadershipsCount == peer.Leaderships.Count
                 && heartbeat.LaggingDigest == peer.LaggingDigest;
-            if (isLedListCurrent)
+            if (areLeadershipsCurrent)
             {
                 peer.Reports++;
             }
 
-            if (isLedListCurrent && isEcho)
+            if (areLeadershipsCurrent && isEcho)
             {
                 peer.ListConfirmedRound = Math.Max(peer.ListConfirmedRound, heartbeat.EchoSequence);
             }
 
-            bool isListDue = !isLedListCurrent && peer.ListRequestedTick + (heartbeat.LedCount / ListedPartitionsPerTick) < _tick;
+            bool isListDue =
+                !areLeadershipsCurrent && peer.ListRequestedTick + (heartbeat.LeadershipsCount / ListedPartitionsPerTick) < _tick;
             if (isListDue)
             {
                 peer.ListRequestedTick = _tick;
@@ -244,7 +245,7 @@ internal sealed class NodeLiveness
     }
 
     /// <summary>Records the partitions that a node reports it leads; false if the list is from another run of its process.</summary>
-    public bool SetLedPartitions(PeerIdentity from, IReadOnlyList<LedPartition> partitions)
+    public bool SetLeaderships(PeerIdentity from, IReadOnlyList<PartitionLeadership> partitions)
     {
         lock (_lock)
         {
@@ -253,9 +254,9 @@ internal sealed class NodeLiveness
                 return false;
             }
 
-            peer.Led = partitions.ToDictionary(p => p.Partition);
-            peer.LedDigest = LedDigest.Of(partitions);
-            peer.LaggingDigest = LedDigest.OfLagging(partitions);
+            peer.Leaderships = partitions.ToDictionary(p => p.Partition);
+            peer.LeadershipsDigest = LeadershipsDigest.Of(partitions);
+            peer.LaggingDigest = LeadershipsDigest.OfLagging(partitions);
             peer.Reports++;
             _version++;
             return true;
@@ -284,16 +285,17 @@ internal sealed class NodeLiveness
     }
 
     /// <summary>The peer that claims to lead a partition in the highest epoch, or none.</summary>
-    public LedBy LeaderOf(PartitionId partition)
+    public KnownLeader LeaderOf(PartitionId partition)
     {
         lock (_lock)
         {
-            LedBy best = default;
+            KnownLeader best = default;
             foreach (Peer peer in _peers.Values)
             {
-                if (!peer.IsGone && peer.Led.TryGetValue(partition, out LedPartition led) && led.Epoch > best.Epoch)
+                if (!peer.IsGone && peer.Leaderships.TryGetValue(partition, out PartitionLeadership leadership)
+                    && leadership.Epoch > best.Epoch)
                 {
-                    best = new LedBy(peer.Node, led.Epoch) { Lagging = led.Lagging };
+                    best = new KnownLeader(peer.Node, leadership.Epoch) { Lagging = leadership.Lagging };
                 }
             }
 
@@ -306,7 +308,7 @@ internal sealed class NodeLiveness
     {
         lock (_lock)
         {
-            return _peers.TryGetValue(node.Value, out Peer? peer) && peer.Led.GetValueOrDefault(partition).Epoch == epoch;
+            return _peers.TryGetValue(node.Value, out Peer? peer) && peer.Leaderships.GetValueOrDefault(partition).Epoch == epoch;
         }
     }
 
@@ -517,12 +519,12 @@ internal sealed class NodeLiveness
 
         public long Reports { get; set; }
 
-        /// <summary>The newest round that the peer echoed in a heartbeat whose digests matched <see cref="Led"/>.</summary>
+        /// <summary>The newest round that the peer echoed in a heartbeat whose digests matched <see cref="Leaderships"/>.</summary>
         public long ListConfirmedRound { get; set; }
 
-        public Dictionary<PartitionId, LedPartition> Led { get; set; } = [];
+        public Dictionary<PartitionId, PartitionLeadership> Leaderships { get; set; } = [];
 
-        public ulong LedDigest { get; set; }
+        public ulong LeadershipsDigest { get; set; }
 
         public ulong LaggingDigest { get; set; }
     }
@@ -535,16 +537,16 @@ internal sealed class NodeLiveness
 internal readonly record struct HeartbeatResult(bool IsRestarted, bool IsListDue, long EchoedMs);
 
 /// <summary>A leader and its epoch; none when there is no leader.</summary>
-internal readonly record struct LedBy(NodeId Node, Epoch Epoch)
+internal readonly record struct KnownLeader(NodeId Node, Epoch Epoch)
 {
-    /// <summary>The replicas that are not in sync, as the leader reports; see <see cref="LedPartition.Lagging"/>.</summary>
+    /// <summary>The replicas that are not in sync, as the leader reports; see <see cref="PartitionLeadership.Lagging"/>.</summary>
     public IReadOnlyList<NodeId> Lagging { get => field ?? []; init; }
 }
 
 /// <summary>An order-independent digest of the partitions that a node leads. Mixes with the finaliser of SplitMix64.</summary>
-internal static class LedDigest
+internal static class LeadershipsDigest
 {
-    public static ulong Of(IReadOnlyList<LedPartition> partitions)
+    public static ulong Of(IReadOnlyList<PartitionLeadership> partitions)
     {
         ulong sum = 0;
         for (int i = 0; i < partitions.Count; i++)
@@ -556,7 +558,7 @@ internal static class LedDigest
     }
 
     /// <summary>A digest over the replicas that are not in sync; 0 when all are.</summary>
-    public static ulong OfLagging(IReadOnlyList<LedPartition> partitions)
+    public static ulong OfLagging(IReadOnlyList<PartitionLeadership> partitions)
     {
         ulong sum = 0;
         for (int i = 0; i < partitions.Count; i++)
@@ -567,23 +569,23 @@ internal static class LedDigest
         return sum;
     }
 
-    public static ulong OfLagging(in LedPartition led)
+    public static ulong OfLagging(in PartitionLeadership leadership)
     {
         ulong sum = 0;
-        for (int i = 0; i < led.Lagging.Count; i++)
+        for (int i = 0; i < leadership.Lagging.Count; i++)
         {
-            sum += Mix(Of(led) ^ (uint)led.Lagging[i].Value);
+            sum += Mix(Of(leadership) ^ (uint)leadership.Lagging[i].Value);
         }
 
         return sum;
     }
 
-    public static ulong Of(in LedPartition led)
+    public static ulong Of(in PartitionLeadership leadership)
     {
         Span<byte> id = stackalloc byte[16];
-        led.Partition.Topic.Value.TryWriteBytes(id);
+        leadership.Partition.Topic.Value.TryWriteBytes(id);
         ulong mixed = Mix(BitConverter.ToUInt64(id) ^ Mix(BitConverter.ToUInt64(id[8..])));
-        return Mix(mixed ^ ((ulong)(uint)led.Partition.Index << 32) ^ (uint)led.Epoch.Value);
+        return Mix(mixed ^ ((ulong)(uint)leadership.Partition.Index << 32) ^ (uint)leadership.Epoch.Value);
     }
 
     private static ulong Mix(ulong z)

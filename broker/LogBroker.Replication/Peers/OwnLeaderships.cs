@@ -10,7 +10,7 @@ internal sealed class OwnLeaderships(NodeId self, IReadOnlyDictionary<PartitionI
 {
     private readonly Lock _lock = new();
     private readonly HashSet<PartitionId> _changed = [];
-    private readonly Dictionary<PartitionId, LedPartition> _led = [];
+    private readonly Dictionary<PartitionId, PartitionLeadership> _leaderships = [];
     private ulong _digest;
     private ulong _laggingDigest;
 
@@ -22,12 +22,12 @@ internal sealed class OwnLeaderships(NodeId self, IReadOnlyDictionary<PartitionI
         }
     }
 
-    public LedPartitions List()
+    public LeadershipsReport List()
     {
         lock (_lock)
         {
             Update();
-            return new LedPartitions([.. _led.Values]);
+            return new LeadershipsReport([.. _leaderships.Values]);
         }
     }
 
@@ -36,7 +36,7 @@ internal sealed class OwnLeaderships(NodeId self, IReadOnlyDictionary<PartitionI
         lock (_lock)
         {
             Update();
-            return (_led.Count, _digest, _laggingDigest);
+            return (_leaderships.Count, _digest, _laggingDigest);
         }
     }
 
@@ -44,10 +44,10 @@ internal sealed class OwnLeaderships(NodeId self, IReadOnlyDictionary<PartitionI
     {
         foreach (PartitionId partition in _changed)
         {
-            if (_led.Remove(partition, out LedPartition before))
+            if (_leaderships.Remove(partition, out PartitionLeadership before))
             {
-                _digest -= LedDigest.Of(before);
-                _laggingDigest -= LedDigest.OfLagging(before);
+                _digest -= LeadershipsDigest.Of(before);
+                _laggingDigest -= LeadershipsDigest.OfLagging(before);
             }
 
             if (!replicas.TryGetValue(partition, out PartitionReplica? replica))
@@ -58,10 +58,10 @@ internal sealed class OwnLeaderships(NodeId self, IReadOnlyDictionary<PartitionI
             ReplicaView view = replica.AdvertisedView;
             if (view.Leader == self && view.Epoch > Epoch.None)
             {
-                var led = new LedPartition(partition, view.Epoch) { Lagging = replica.Lagging };
-                _led.Add(partition, led);
-                _digest += LedDigest.Of(led);
-                _laggingDigest += LedDigest.OfLagging(led);
+                var leadership = new PartitionLeadership(partition, view.Epoch) { Lagging = replica.Lagging };
+                _leaderships.Add(partition, leadership);
+                _digest += LeadershipsDigest.Of(leadership);
+                _laggingDigest += LeadershipsDigest.OfLagging(leadership);
             }
         }
 

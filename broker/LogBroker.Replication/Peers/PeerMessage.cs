@@ -38,11 +38,11 @@ public sealed record PartitionMessage(PartitionId Partition, DirectoryId Directo
 /// <param name="Sequence">Rises by one per heartbeat of this run of the process to this peer.</param>
 /// <param name="EchoBoot">The boot id in the last heartbeat received from the peer.</param>
 /// <param name="EchoSequence">The sequence of that heartbeat, 0 for none: proves that the other direction works.</param>
-/// <param name="LedDigest">A digest over all (partition, epoch) that the sender leads, independent of their order.</param>
-/// <param name="LedCount">The number of partitions that the sender leads.</param>
+/// <param name="LeadershipsDigest">A digest over all (partition, epoch) that the sender leads, independent of their order.</param>
+/// <param name="LeadershipsCount">The number of partitions that the sender leads.</param>
 /// <param name="IsLeaving">The sender is about to stop: do not transfer leadership to it.</param>
 public sealed record Heartbeat(
-    long Sequence, BootId EchoBoot, long EchoSequence, ulong LedDigest, int LedCount, bool IsLeaving) : PeerMessage
+    long Sequence, BootId EchoBoot, long EchoSequence, ulong LeadershipsDigest, int LeadershipsCount, bool IsLeaving) : PeerMessage
 {
     /// <summary>The sender's data directory and its generation.</summary>
     public DiskGeneration Disk { get; init; }
@@ -50,7 +50,9 @@ public sealed record Heartbeat(
     /// <summary>The generation that the sender has stored for the receiver's data directory, in the run <see cref="EchoBoot"/>.</summary>
     public StoredGeneration EchoDisk { get; init; }
 
-    /// <summary>A digest over <see cref="LedPartition.Lagging"/> of all that the sender leads; 0 when all replicas are in sync.</summary>
+    /// <summary>
+    /// A digest over <see cref="PartitionLeadership.Lagging"/> of all that the sender leads; 0 when all replicas are in sync.
+    /// </summary>
     public ulong LaggingDigest { get; init; }
 
     /// <summary>The sender's condition. Unless it is healthy, receivers ignore <see cref="IsLeaving"/>, which 0.6.0 then sets.</summary>
@@ -66,17 +68,17 @@ public sealed record Heartbeat(
 /// <summary>One partition that a node leads.</summary>
 /// <param name="Partition">The partition.</param>
 /// <param name="Epoch">The epoch led.</param>
-public readonly record struct LedPartition(PartitionId Partition, Epoch Epoch)
+public readonly record struct PartitionLeadership(PartitionId Partition, Epoch Epoch)
 {
     /// <summary>The out-of-sync replicas. By id, because the receiver's voter set may differ.</summary>
     public IReadOnlyList<NodeId> Lagging { get => field ?? []; init; }
 }
 
 /// <summary>All partitions that the sender leads; sent when a digest does not match (R28).</summary>
-public sealed record LedPartitions(IReadOnlyList<LedPartition> Partitions) : PeerMessage;
+public sealed record LeadershipsReport(IReadOnlyList<PartitionLeadership> Partitions) : PeerMessage;
 
-/// <summary>Requests a <see cref="LedPartitions"/>, because a heartbeat's digest does not match the known list.</summary>
-public sealed record LedPartitionsQuery : PeerMessage;
+/// <summary>Requests a <see cref="LeadershipsReport"/>, because a heartbeat's digest does not match the known list.</summary>
+public sealed record LeadershipsQuery : PeerMessage;
 
 /// <summary>Cluster bootstrap: the configured node with the lowest id asks each peer whether it has no cluster yet (R27).</summary>
 public sealed record BootstrapQuery : PeerMessage;
@@ -85,7 +87,7 @@ public sealed record BootstrapQuery : PeerMessage;
 public sealed record BootstrapReport(bool IsEmpty, ClusterId? Cluster) : PeerMessage;
 
 /// <summary>Announces a bootstrapped cluster to its members and to nodes that want to join (R27).</summary>
-public sealed record ClusterOffered(ClusterId Cluster, IReadOnlyList<FormedVoter> FormedWith) : PeerMessage;
+public sealed record ClusterOffered(ClusterId Cluster, IReadOnlyList<BootstrapVoter> BootstrapVoters) : PeerMessage;
 
 /// <summary>The current member list. Sent only if the cluster uses <see cref="ClusterFeature.Membership"/>.</summary>
 public sealed record MemberListUpdate(ClusterMembers Members) : PeerMessage;
@@ -134,11 +136,11 @@ public sealed record FeatureRequest(ClusterFeature Feature) : PeerMessage;
 
 /// <summary>
 /// A group coordinator's request for the end offsets of partitions that the receiver leads. It travels in the frame of
-/// <see cref="LedPartitionsQuery"/>.
+/// <see cref="LeadershipsQuery"/>.
 /// </summary>
 /// <param name="Round">Chosen by the sender; the response echoes it.</param>
 /// <param name="Positions">The groups' positions; at most <see cref="PositionsMax"/>.</param>
-public sealed record PartitionEndsQuery(long Round, IReadOnlyList<LagPosition> Positions) : PeerMessage
+public sealed record PartitionOffsetsQuery(long Round, IReadOnlyList<LagPosition> Positions) : PeerMessage
 {
     /// <summary>Maximum positions in one message: the receiver may read a piece of a log for each.</summary>
     public const int PositionsMax = 2_000;
@@ -149,19 +151,19 @@ public sealed record PartitionEndsQuery(long Round, IReadOnlyList<LagPosition> P
 /// <param name="Next">The offset that the group reads next; <see cref="Offset.None"/> where it has committed nothing.</param>
 public readonly record struct LagPosition(PartitionId Partition, Offset Next);
 
-/// <summary>The response to a <see cref="PartitionEndsQuery"/>.</summary>
+/// <summary>The response to a <see cref="PartitionOffsetsQuery"/>.</summary>
 /// <param name="Round">From the request.</param>
-/// <param name="Ends">One for each position, in the same order.</param>
-public sealed record PartitionEndsReport(long Round, IReadOnlyList<PartitionEnd> Ends) : PeerMessage;
+/// <param name="Offsets">One for each position, in the same order.</param>
+public sealed record PartitionOffsetsReport(long Round, IReadOnlyList<PartitionOffsets> Offsets) : PeerMessage;
 
 /// <summary>A partition's offsets, for computing a group's lag.</summary>
 /// <param name="LogStart">The first offset kept; <see cref="Offset.None"/> when the sender does not lead the partition.</param>
 /// <param name="HighWatermark">The offset after the last committed record.</param>
 /// <param name="FirstMs">Append time of the first record at or after the position, in Unix milliseconds; 0 if there is none.</param>
-public readonly record struct PartitionEnd(Offset LogStart, Offset HighWatermark, long FirstMs)
+public readonly record struct PartitionOffsets(Offset LogStart, Offset HighWatermark, long FirstMs)
 {
     /// <summary>Returned by a node that does not lead the partition.</summary>
-    public static PartitionEnd Unknown { get; } = new(Offset.None, Offset.None, 0);
+    public static PartitionOffsets Unknown { get; } = new(Offset.None, Offset.None, 0);
 
     /// <summary>The offsets that open transactions hold back; null if the sender does not report them.</summary>
     public UnstableOffsets? Unstable { get; init; }
@@ -176,7 +178,7 @@ public readonly record struct UnstableOffsets(Offset From, Offset Until)
 
 /// <summary>
 /// A request forwarded by another node's listener (<see cref="INodeCalls"/>). It travels in the frame of
-/// <see cref="LedPartitionsQuery"/>.
+/// <see cref="LeadershipsQuery"/>.
 /// </summary>
 /// <param name="Id">Chosen by the sender; the response echoes it.</param>
 /// <param name="Payload">The request payload; at least one byte.</param>

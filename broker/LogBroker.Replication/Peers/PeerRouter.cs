@@ -37,7 +37,7 @@ internal sealed class PeerRouter : IPeerReceiver
     private (long LeaderState, long Liveness)? _settledVersions; // at which every replica's leader was known, and none was suspect
 
     /// <summary>A leader that its node did not list at so many checks, the last with this <see cref="NodeLiveness.ReportsOf"/>.</summary>
-    private readonly record struct Suspicion(LedBy Leader, int Checks, long Reports);
+    private readonly record struct Suspicion(KnownLeader Leader, int Checks, long Reports);
 
     public PeerRouter(LocalNode self, BootId boot, IPeerTransport transport, KnownNodes? nodes, NodeDisks? disks)
     {
@@ -232,11 +232,11 @@ internal sealed class PeerRouter : IPeerReceiver
             case Heartbeat heartbeat:
                 Received(from, heartbeat);
                 break;
-            case LedPartitionsQuery:
+            case LeadershipsQuery:
                 _transport.Send(from.Node, _leaderships.List());
                 break;
-            case LedPartitions led:
-                Received(from, led);
+            case LeadershipsReport report:
+                Received(from, report);
                 break;
             case MemberListUpdate update:
                 Nodes?.Receive(update.Members);
@@ -325,7 +325,8 @@ internal sealed class PeerRouter : IPeerReceiver
         ClockReport clocks = _self.ReportClocks();
         foreach ((NodeId to, Heartbeat heartbeat) in due)
         {
-            Heartbeat filled = heartbeat with { LedDigest = digest, LedCount = count, LaggingDigest = laggingDigest, Clocks = clocks };
+            Heartbeat filled =
+                heartbeat with { LeadershipsDigest = digest, LeadershipsCount = count, LaggingDigest = laggingDigest, Clocks = clocks };
             _transport.Send(to, Disks?.AddDiskFields(to, filled) ?? filled);
         }
     }
@@ -373,18 +374,18 @@ internal sealed class PeerRouter : IPeerReceiver
 
         if (result.IsListDue)
         {
-            _transport.Send(from.Node, new LedPartitionsQuery());
+            _transport.Send(from.Node, new LeadershipsQuery());
         }
     }
 
-    private void Received(PeerIdentity from, LedPartitions led)
+    private void Received(PeerIdentity from, LeadershipsReport report)
     {
-        if (Liveness is null || !Liveness.SetLedPartitions(from, led.Partitions))
+        if (Liveness is null || !Liveness.SetLeaderships(from, report.Partitions))
         {
             return;
         }
 
-        foreach (LedPartition partition in led.Partitions)
+        foreach (PartitionLeadership partition in report.Partitions)
         {
             if (_replicas.TryGetValue(partition.Partition, out PartitionReplica? replica))
             {
@@ -453,7 +454,7 @@ internal sealed class PeerRouter : IPeerReceiver
                 continue;
             }
 
-            var leader = new LedBy(view.Leader, view.Epoch);
+            var leader = new KnownLeader(view.Leader, view.Epoch);
             long reports = liveness.ReportsOf(view.Leader);
             Suspicion before = _suspects.GetValueOrDefault(replica.Id);
             if (before.Leader == leader && before.Reports == reports)

@@ -11,9 +11,9 @@ internal sealed class RemotePartition(PartitionId id, PeerRouter peers, Func<Nod
     {
         get
         {
-            LedBy led = peers.Liveness?.LeaderOf(id) ?? default;
-            string detail = led.Node == NodeId.None ? "no leader is known" : $"node {led.Node} leads it";
-            return new ReplicaView(led.Node, led.Epoch, false, detail);
+            KnownLeader leader = peers.Liveness?.LeaderOf(id) ?? default;
+            string detail = leader.Node == NodeId.None ? "no leader is known" : $"node {leader.Node} leads it";
+            return new ReplicaView(leader.Node, leader.Epoch, false, detail);
         }
     }
 

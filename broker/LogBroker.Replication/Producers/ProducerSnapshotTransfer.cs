@@ -17,13 +17,13 @@ internal sealed class ProducerSnapshotTransfer(ReplicaContext replica, ReplicaPr
     private byte[]? _received; // from a fetch response; kept until the current poll ends
 
     /// <summary>True for responses that carry a snapshot instead of entries.</summary>
-    public static bool CarriesSnapshot(FetchResult result) => result.Outcome == FetchOutcome.Reset || result.Readmit;
+    public static bool CarriesSnapshot(FetchResult result) => result.Outcome == FetchOutcome.Reset || result.GrantsVotingRights;
 
     /// <summary>
     /// True if this leader's stored snapshot reaches the start of its epoch. No replica's log starts after that, unless it starts where
     /// this leader's does.
     /// </summary>
-    public bool MayReadmit() => producers.EnsureSnapshotCovers(replica.Core.Epochs.LastStart);
+    public bool MayGrantVotingRights() => producers.EnsureSnapshotCovers(replica.Core.Epochs.LastStart);
 
     /// <summary>Attaches the snapshot if the message is a reset or a readmission.</summary>
     public PartitionMessage With(PartitionMessage message)

@@ -44,7 +44,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
         while (entries.Length >= BatchHeader.Bytes)
         {
             var batch = new RecordBatch(entries[..BatchHeader.Bytes]);
-            if (!batch.IsEpochRow)
+            if (!batch.IsEpochMarker)
             {
                 if (batch.NextOffset > end)
                 {

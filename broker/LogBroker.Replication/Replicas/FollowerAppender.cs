@@ -21,7 +21,7 @@ internal sealed class FollowerAppender(
     PeerFaults faults,
     FetchPace pace)
 {
-    private static readonly EpochRow[] NoMarkers = [];
+    private static readonly EpochMarker[] NoMarkers = [];
 
     private readonly bool _wasStale = StaleLogs.Contains(replica.Env.Logs.State, replica.Id);
 
@@ -46,7 +46,7 @@ internal sealed class FollowerAppender(
             return true;
         }
 
-        if (_wasStale && !replica.Core.IsReadmitted && ReplicaConsistency.HasCompactedBatch(entries.Span))
+        if (_wasStale && !replica.Core.IsGrantedVotingRights && ReplicaConsistency.HasCompactedBatch(entries.Span))
         {
             // C7: this log may have keys whose tombstones are gone. It is a prefix of the leader's, so no record is lost.
             replica.Core.EntriesAppended(result, NoMarkers, replica.Core.End, isRefused: true);
@@ -87,7 +87,7 @@ internal sealed class FollowerAppender(
     }
 
     /// <summary>Empties the log and restarts it at the leader's log start (R26), with the voter sets of that epoch (R31).</summary>
-    public void Reset(LogPosition start, VoterLists? lists)
+    public void Reset(LogPosition start, VoterSets? voterSets)
     {
         ReplicationLog.Reset(replica.Self.Log, replica.Name.ToString(), replica.Log.Bounds.Appended.ToString(), start.ToString());
         if (snapshotTransfer.TakeReceived(start.Offset) is { } sent)
@@ -97,7 +97,7 @@ internal sealed class FollowerAppender(
 
         lag.Forget();
         replica.Hooks.Each(static hook => hook.BeforeTruncate(Offset.None));
-        replica.Log.Reset(start, lists);
+        replica.Log.Reset(start, voterSets);
         producers.Forget(start.Offset);
         replica.Core.ResetDone(start);
         replica.Hooks.Each(static hook => hook.AfterTruncate(Offset.None));
@@ -116,7 +116,7 @@ internal sealed class FollowerAppender(
 
     private void Append(NodeId leader, FetchResult result, BatchBuffer entries, PartitionMessage message)
     {
-        ImmutableArray<EpochRow> before = replica.Log.Epochs.Markers;
+        ImmutableArray<EpochMarker> before = replica.Log.Epochs.Markers;
         Offset from = replica.Log.Bounds.End;
         if (replica.Hooks.Gate?.TryBeginReplicating(entries.Span) == false)
         {
@@ -128,7 +128,7 @@ internal sealed class FollowerAppender(
         AppendTime appendedBy = message.AppendedByMs > 0 ? message.AppendedByMs : replica.Self.AppendTime;
         ReplicationOutcome outcome = replica.Log.AppendReplicated(
             entries.Memory, replica.Core.Epoch, appendedBy, message.AppendedMs > 0 ? message.AppendedMs : null, result.HighWatermark);
-        ImmutableArray<EpochRow> markers = replica.Log.Epochs.Markers;
+        ImmutableArray<EpochMarker> markers = replica.Log.Epochs.Markers;
         if (outcome.Error is { } error)
         {
             faults.OnEntriesRefused(leader, error);

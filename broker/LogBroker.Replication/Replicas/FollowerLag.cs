@@ -94,7 +94,7 @@ internal sealed class FollowerLag(ReplicaContext replica)
         Volatile.Write(ref _hasReachedEnd, false);
     }
 
-    private long MajorityContactAgeMs(VoterLists sets, long nowMs) => Math.Max(
+    private long MajorityContactAgeMs(VoterSets sets, long nowMs) => Math.Max(
         replica.Env.Peers.MajorityContactAgeMs(sets.Voters, nowMs),
         sets.IsJoint ? replica.Env.Peers.MajorityContactAgeMs(sets.Next, nowMs) : 0);
 }

@@ -21,7 +21,7 @@ internal sealed class Leadership(
     FollowerLag lag)
 {
     private readonly TaskCompletionSource _served = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private EpochRow? _pendingMarker; // waits while the disk is full
+    private EpochMarker? _pendingMarker; // waits while the disk is full
     private bool _mustAdvanceLogStart; // must delete the records that a majority has deleted before it serves
 
     /// <summary>Completes when the replica first serves, or has published why it cannot.</summary>
@@ -41,7 +41,7 @@ internal sealed class Leadership(
         || (!replica.Core.MayServe && replica.Core.HoldsLeadership && replica.View.Serves && replica.Lifecycle == ReplicaLifecycle.Running);
 
     /// <summary>Called when the core has won an election, with the marker that starts its epoch.</summary>
-    public void Begin(EpochRow marker) => _pendingMarker = marker;
+    public void Begin(EpochMarker marker) => _pendingMarker = marker;
 
     /// <summary>Appends the pending epoch marker, and starts serving once it is committed.</summary>
     public void Advance()
@@ -129,9 +129,9 @@ internal sealed class Leadership(
         _served.TrySetResult();
     }
 
-    private void AppendMarker(EpochRow marker)
+    private void AppendMarker(EpochMarker marker)
     {
-        BrokerError? error = replica.Log.AppendMarker(marker.Epoch, replica.Self.WallClockMs, marker.Lists);
+        BrokerError? error = replica.Log.AppendMarker(marker.Epoch, replica.Self.WallClockMs, marker.VoterSets);
         if (error is not null)
         {
             PublishError(error); // the marker was not written, so the epoch has not started; retried at the next tick

@@ -97,7 +97,7 @@ internal sealed class PartitionReplica
     public KeyValuePair<string, object?> TopicTag => _replica.TopicTag;
 
     /// <summary>The voter sets of the last epoch marker in this replica's log (R31). Any thread.</summary>
-    public VoterLists VoterConfig => _replica.VoterConfig;
+    public VoterSets VoterConfig => _replica.VoterConfig;
 
     /// <summary>
     /// All nodes in <see cref="VoterConfig"/>, preferred leader first; the new set first in a joint configuration. Any thread.
@@ -206,7 +206,7 @@ internal sealed class PartitionReplica
     /// <summary>Replication progress as of the last update; empty unless this replica leads. Any thread.</summary>
     public IReadOnlyList<ReplicaProgress> Progress => _leadership.Progress.Replicas;
 
-    /// <summary>Which voters are not in sync, when this replica leads; see <see cref="LedPartition.Lagging"/>.</summary>
+    /// <summary>Which voters are not in sync, when this replica leads; see <see cref="PartitionLeadership.Lagging"/>.</summary>
     public IReadOnlyList<NodeId> Lagging => _leadership.Progress.Lagging;
 
     /// <summary>False while <see cref="UpdateProgress"/> would find nothing new. Any thread.</summary>

@@ -17,7 +17,7 @@ internal sealed class ReplicaContext(
     private TopicInfo _topic = null!;
     private string? _stateName;
     private volatile ReplicaLifecycle _life;
-    private volatile VoterLists _voterConfig = core.VoterConfig;
+    private volatile VoterSets _voterConfig = core.VoterConfig;
     private volatile IReadOnlyList<NodeId> _voters = AllVoters(core.VoterConfig);
 
     public ReplicaEnvironment Env => env;
@@ -35,7 +35,7 @@ internal sealed class ReplicaContext(
     public ReplicaIdentity Identity => identity;
 
     /// <summary>The voter sets of the log's last epoch marker (R31).</summary>
-    public VoterLists VoterConfig => _voterConfig;
+    public VoterSets VoterConfig => _voterConfig;
 
     /// <summary>All nodes in <see cref="VoterConfig"/>, the preferred leader first. Immutable.</summary>
     public IReadOnlyList<NodeId> Voters => _voters;
@@ -238,5 +238,6 @@ internal sealed class ReplicaContext(
     /// <summary>The error that a client gets for one that the log has returned.</summary>
     public BrokerError ClientErrorOf(BrokerError ofLog) => ofLog.Code == ErrorCode.PartitionQuarantined ? Quarantined() : ofLog;
 
-    private static IReadOnlyList<NodeId> AllVoters(VoterLists lists) => lists.IsJoint ? [.. lists.Next.Union(lists.Voters)] : lists.Voters;
+    private static IReadOnlyList<NodeId> AllVoters(VoterSets voterSets) =>
+        voterSets.IsJoint ? [.. voterSets.Next.Union(voterSets.Voters)] : voterSets.Voters;
 }

@@ -8,7 +8,8 @@ namespace LogBroker.Replication;
 /// <param name="Directory">The directory id.</param>
 /// <param name="HasVotingRights">True when it has voting rights.</param>
 /// <param name="ReassignmentId">The id of the reassignment that created the replica, or of a later one that includes it (R37, R39).</param>
-internal readonly record struct ReplicaIdentity(DirectoryId Directory, bool HasVotingRights, long ReassignmentId = VoterLists.NoChange);
+internal readonly record struct ReplicaIdentity(
+    DirectoryId Directory, bool HasVotingRights, long ReassignmentId = VoterSets.NoReassignment);
 
 /// <summary>
 /// A replica's identity in the state store, written only if it differs from the partition's initial voters: after a readmission (the leader
@@ -29,12 +30,13 @@ internal static class ReplicaIdentityStore
 
     /// <summary>Loads the identity of a replica whose partition was created with these voters.</summary>
     public static ReplicaIdentity Load(
-        IStateStore store, PartitionId partition, NodeId node, DirectoryId directory, IReadOnlyList<FormedVoter> bootstrapVoters)
+        IStateStore store, PartitionId partition, NodeId node, DirectoryId directory, IReadOnlyList<BootstrapVoter> bootstrapVoters)
     {
         byte[]? value = store.Get(StateKey.Of(partition, StateKind.ReplicaIdentity));
 
         // R27: an initial voter may vote from the start, with the data directory that it had then.
-        return Read(value) ?? new ReplicaIdentity(directory, value is null && bootstrapVoters.Contains(new FormedVoter(node, directory)));
+        return Read(value)
+            ?? new ReplicaIdentity(directory, value is null && bootstrapVoters.Contains(new BootstrapVoter(node, directory)));
     }
 
     /// <summary>The stored identity, or null.</summary>
@@ -48,7 +50,7 @@ internal static class ReplicaIdentityStore
     /// <summary>Serializes in the oldest version that can represent the identity.</summary>
     private static byte[] ValueOf(ReplicaIdentity identity)
     {
-        bool hasReassignmentId = identity.ReassignmentId != VoterLists.NoChange;
+        bool hasReassignmentId = identity.ReassignmentId != VoterSets.NoReassignment;
         var value = new byte[hasReassignmentId ? Version2Bytes : Version1Bytes];
         value[0] = hasReassignmentId ? (byte)2 : (byte)1;
         identity.Directory.Value.TryWriteBytes(value.AsSpan(1), bigEndian: true, out _);
@@ -68,7 +70,7 @@ internal static class ReplicaIdentityStore
             return null;
         }
 
-        long reassignmentId = value![0] == 1 ? VoterLists.NoChange : BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(Version1Bytes));
+        long reassignmentId = value![0] == 1 ? VoterSets.NoReassignment : BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(Version1Bytes));
         return new ReplicaIdentity(new DirectoryId(new Guid(value.AsSpan(1, 16), bigEndian: true)), value[17] != 0, reassignmentId);
     }
 }

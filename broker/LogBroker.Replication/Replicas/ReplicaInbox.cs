@@ -113,9 +113,10 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener, IHa
             return null;
         }
 
-        VoterLists lists = replica.Core.VoterConfig;
+        VoterSets voterSets = replica.Core.VoterConfig;
         PeerRouter peers = replica.Env.Peers;
-        return new RaftTick(Volatile.Read(ref _isLeaderReachable), peers.CountReachable(lists.Voters), peers.CountReachable(lists.Next));
+        return new RaftTick(
+            Volatile.Read(ref _isLeaderReachable), peers.CountReachable(voterSets.Voters), peers.CountReachable(voterSets.Next));
     }
 }
 

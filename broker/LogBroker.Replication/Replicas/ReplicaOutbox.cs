@@ -72,12 +72,12 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
         IReadOnlyList<Progress> peers = replica.Core.Peers;
         for (int i = 0; i < peers.Count; i++)
         {
-            if (replica.Core.MustSendReadmission(peers[i]) && snapshotTransfer.MayReadmit())
+            if (replica.Core.MustSendVotingRights(peers[i]) && snapshotTransfer.MayGrantVotingRights())
             {
-                Respond(peers[i], null, readmits: true); // sent separately: its payload is not log entries
+                Respond(peers[i], null, grantsVotingRights: true); // sent separately: its payload is not log entries
             }
 
-            if (replica.Core.IsResponseDue(peers[i], mayReadmit: false))
+            if (replica.Core.IsResponseDue(peers[i], mayGrantVotingRights: false))
             {
                 Serve(peers[i], justAppended?.After == peers[i].Position ? justAppended?.Entries : null);
             }
@@ -227,10 +227,10 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
         Respond(peer, read.Value);
     }
 
-    private void Respond(Progress peer, LogSlice? entries, bool readmits = false)
+    private void Respond(Progress peer, LogSlice? entries, bool grantsVotingRights = false)
     {
-        FetchResult result = replica.Core.Respond(peer, entries is not null, readmits);
-        if (result.Outcome != FetchOutcome.Items)
+        FetchResult result = replica.Core.Respond(peer, entries is not null, grantsVotingRights);
+        if (result.Outcome != FetchOutcome.Entries)
         {
             entries?.Dispose(); // the log start has overtaken the position
             entries = null;

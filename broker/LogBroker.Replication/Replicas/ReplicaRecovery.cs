@@ -16,15 +16,16 @@ internal static class ReplicaRecovery
     public static ReplicaIdentity RestoreSoleVoterRights(
         ReplicaEnvironment env, PartitionLog log, ReplicaIdentity identity, IReadOnlyList<NodeId> voters, TopicInfo topic)
     {
-        VoterLists lists = log.Epochs.LastVoters ?? VoterLists.Of(voters);
-        if (identity.HasVotingRights || log.Epochs.Last == Epoch.None || !lists.IsOnly(env.Self.Id))
+        VoterSets voterSets = log.Epochs.LastVoters ?? VoterSets.Of(voters);
+        if (identity.HasVotingRights || log.Epochs.Last == Epoch.None || !voterSets.IsOnly(env.Self.Id))
         {
             return identity;
         }
 
         IStateStore state = env.Logs.State;
         bool mayRestore = state.Get(StateKey.Of(log.Id, StateKind.ReplicaIdentity)) is null && HardStateStore.Load(state, log.Id) is null;
-        if (!mayRestore || (topic.Id != MetadataPartition.TopicId && topic.AssignmentOf(log.Id.Index).ReassignmentId > lists.Change))
+        if (!mayRestore
+            || (topic.Id != MetadataPartition.TopicId && topic.AssignmentOf(log.Id.Index).ReassignmentId > voterSets.ReassignmentId))
         {
             return identity;
         }
@@ -64,16 +65,16 @@ internal static class ReplicaRecovery
     }
 
     /// <summary>The log's epoch markers in the form that the core needs: the first is the one in effect where the files start.</summary>
-    public static IReadOnlyList<EpochRow> MarkersOf(PartitionLog log)
+    public static IReadOnlyList<EpochMarker> MarkersOf(PartitionLog log)
     {
-        ImmutableArray<EpochRow> markers = log.Epochs.Markers;
+        ImmutableArray<EpochMarker> markers = log.Epochs.Markers;
         if (markers.IsEmpty)
         {
             LogPosition start = log.Bounds.Start;
-            return [new EpochRow(start.Epoch, start.Offset)];
+            return [new EpochMarker(start.Epoch, start.Offset)];
         }
 
-        return markers[0].Start == Offset.Zero ? [new EpochRow(Epoch.None, Offset.Zero), .. markers] : markers;
+        return markers[0].Start == Offset.Zero ? [new EpochMarker(Epoch.None, Offset.Zero), .. markers] : markers;
     }
 
     private static RaftConfig ConfigOf(ReplicaEnvironment env, PartitionId id, ReplicaIdentity identity, IReadOnlyList<NodeId> voters)
@@ -86,7 +87,8 @@ internal static class ReplicaRecovery
             ElectionTicksMax = cluster.ElectionTicksMax,
             RecoveryEpoch = RecoveryMark.Load(env.Logs.State, RecoveryMark.KeyOf(id)).Epoch,
             EpochBumpTicks = 60_000 / cluster.TickMs,
-            Seed = LedDigest.Of(new LedPartition(id, new Epoch(env.Self.Id.Value))) ^ cluster.Seed, // a hash of partition and node
+            // A hash of partition and node.
+            Seed = LeadershipsDigest.Of(new PartitionLeadership(id, new Epoch(env.Self.Id.Value))) ^ cluster.Seed,
         };
     }
 

@@ -30,7 +30,7 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
 
         replica.WriteState(batch, sync: true);
         replica.Core.VotingRightsStored();
-        ReplicationLog.Readmitted(replica.Self.Log, replica.Name.ToString());
+        ReplicationLog.VotingRightsRegained(replica.Self.Log, replica.Name.ToString());
     }
 
     /// <summary>Deletes a stored doubt that has ended (R68). Unsynced, because the log shows its end again after a crash.</summary>

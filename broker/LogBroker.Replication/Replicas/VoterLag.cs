@@ -92,5 +92,5 @@ internal sealed class VoterLag(ReplicaContext replica, Progress peer, RecentAppe
 /// <param name="IsInSync">True when it is reachable, may vote, has caught up since it returned, and lags by less than two seconds.</param>
 /// <param name="LagRecords">Records of the leader that it has not reported as durable.</param>
 /// <param name="LagMs">How long the leader has had the oldest of those records; 0 if there is none.</param>
-/// <param name="IsReadmitted">False while it has no voting rights because it lost its data.</param>
-public sealed record ReplicaProgress(NodeId Node, bool IsInSync, long LagRecords, long LagMs, bool IsReadmitted);
+/// <param name="HasVotingRights">False while it has no voting rights because it lost its data.</param>
+public sealed record ReplicaProgress(NodeId Node, bool IsInSync, long LagRecords, long LagMs, bool HasVotingRights);

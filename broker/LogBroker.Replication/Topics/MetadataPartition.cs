@@ -16,7 +16,7 @@ internal static class MetadataPartition
     public static PartitionId PartitionId => new(TopicId, 0);
 
     /// <summary>The metadata topic: unlimited retention, small segments, durable, initially placed on the bootstrap nodes.</summary>
-    public static TopicInfo TopicWith(int segmentBytesMax, IReadOnlyList<FormedVoter> bootstrapNodes) => new(
+    public static TopicInfo TopicWith(int segmentBytesMax, IReadOnlyList<BootstrapVoter> bootstrapNodes) => new(
         TopicName,
         TopicId,
         1,

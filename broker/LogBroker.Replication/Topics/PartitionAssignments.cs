@@ -4,8 +4,8 @@ namespace LogBroker.Replication;
 
 /// <summary>A partition's replica assignment (target or current), with its reassignment id.</summary>
 /// <param name="Nodes">The nodes, the preferred leader first.</param>
-/// <param name="ReassignmentId">The reassignment id: the metadata offset of the target; <see cref="VoterLists.NoChange"/> for the initial
-/// one.</param>
+/// <param name="ReassignmentId">The reassignment id: the metadata offset of the target; <see cref="VoterSets.NoReassignment"/> for the
+/// initial one.</param>
 public sealed record ReplicaAssignment(IReadOnlyList<NodeId> Nodes, long ReassignmentId);
 
 /// <summary>The reassignments of one partition, as recorded in the metadata log. Immutable.</summary>

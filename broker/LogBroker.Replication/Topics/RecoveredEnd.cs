@@ -17,4 +17,4 @@ public readonly record struct RecoveredEnd(LogPosition Position, long AtMs)
 /// <param name="Start">Its first offset.</param>
 /// <param name="LastEpoch">Its last epoch before the recovery; none if the recovery empties batches (R70).</param>
 /// <param name="ReassignmentId">The id of the assignment that has only this replica.</param>
-public sealed record RecoverySource(FormedVoter Replica, Offset Start, Epoch LastEpoch, long ReassignmentId);
+public sealed record RecoverySource(BootstrapVoter Replica, Offset Start, Epoch LastEpoch, long ReassignmentId);

@@ -43,7 +43,7 @@ public sealed record TopicInfo(
     public IReadOnlyList<PartitionPlacement> Placements { get; init; } = [];
 
     /// <summary>A partition's initial voters.</summary>
-    public IReadOnlyList<FormedVoter> VotersOf(int partition) => partition < Placements.Count ? Placements[partition].Voters : [];
+    public IReadOnlyList<BootstrapVoter> VotersOf(int partition) => partition < Placements.Count ? Placements[partition].Voters : [];
 
     /// <summary>Target and current assignments of the partitions that ever had a reassignment.</summary>
     public ImmutableDictionary<int, PartitionAssignments> Assignments { get; init; } = ImmutableDictionary<int, PartitionAssignments>.Empty;
@@ -75,7 +75,7 @@ public sealed record TopicInfo(
 
     /// <summary>A partition's current assignment: from its last completed reassignment, or else its initial voters.</summary>
     public ReplicaAssignment AssignmentOf(int partition) =>
-        Assignments.GetValueOrDefault(partition)?.Current ?? new ReplicaAssignment(NodesOf(partition), VoterLists.NoChange);
+        Assignments.GetValueOrDefault(partition)?.Current ?? new ReplicaAssignment(NodesOf(partition), VoterSets.NoReassignment);
 
     /// <summary>The nodes of <see cref="AssignmentOf"/>, the preferred leader first. Allocates nothing.</summary>
     public IReadOnlyList<NodeId> NodesOf(int partition) =>
@@ -97,7 +97,7 @@ public sealed record TopicInfo(
 }
 
 /// <summary>The voters of one partition, the preferred leader first, with the directories they had at its creation (R27).</summary>
-public sealed record PartitionPlacement(IReadOnlyList<FormedVoter> Voters)
+public sealed record PartitionPlacement(IReadOnlyList<BootstrapVoter> Voters)
 {
     /// <summary>The nodes of the voters.</summary>
     public IReadOnlyList<NodeId> Nodes { get; } = [.. Voters.Select(v => v.Node)];

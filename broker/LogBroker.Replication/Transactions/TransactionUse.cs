@@ -30,7 +30,7 @@ internal sealed class TransactionUse
         }
 
         var batch = new StateBatch();
-        if (meta.FormedWith is [var founder] && founder.Node == meta.NodeId)
+        if (meta.BootstrapVoters is [var founder] && founder.Node == meta.NodeId)
         {
             // When a single node became a cluster, releases up to 0.3.0 replaced its indexes by empty ones.
             StoredTransactionIndex.DeleteAll(logs.State, batch);

@@ -16,7 +16,7 @@ internal static class ClusterKeys
     public static readonly ConfigKey MetadataVoters = new("Cluster:MetadataVoters", ConfigType.Integer, "5",
         "The maximum number of voters in the metadata quorum; other nodes only replicate the metadata. The controller picks the largest "
         + "odd number up to this whenever a node is added, removed, replaced or given up, or returns. Use the same value on every node.")
-    { Min = 1, Max = VoterLists.NodesMax };
+    { Min = 1, Max = VoterSets.NodesMax };
 
     public static readonly ConfigKey AutoBalance = new("Cluster:AutoBalance", ConfigType.Flag, "false",
         "Whether the controller balances replicas and leaders automatically, one move at a time and only while the cluster is healthy. "

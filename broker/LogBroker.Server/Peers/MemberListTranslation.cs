@@ -7,23 +7,23 @@ using WireVoter = LogBroker.Protocol.Peer.V1.ClusterOffered.Types.Voter;
 namespace LogBroker.Server.Peers;
 
 /// <summary>
-/// Converts member lists (<c>Roster</c> on the wire) and cards to and from protobuf, and validates what it reads. A card is what a node
-/// sends about itself in a handshake: its address and its member list. Pure.
+/// Converts member lists and handshake data, which is a node's address and its member list, to and from protobuf, and validates what it
+/// reads. Pure.
 /// </summary>
 internal static class MemberListTranslation
 {
-    public static Wire.Card ToWire(HandshakeData card) => new()
+    public static Wire.HandshakeData ToWire(HandshakeData data) => new()
     {
-        Address = card.Address,
-        Roster = card.Members is { } members ? ToWire(members) : null,
-        RecoveryRequest = card.RecoveryRequest is { } request ? PeerTranslation.ToWire(request) : ByteString.Empty,
+        Address = data.Address,
+        MemberList = data.Members is { } members ? ToWire(members) : null,
+        RecoveryRequest = data.RecoveryRequest is { } request ? PeerTranslation.ToWire(request) : ByteString.Empty,
     };
 
-    public static Wire.Roster ToWire(ClusterMembers members) => new()
+    public static Wire.MemberList ToWire(ClusterMembers members) => new()
     {
         ClusterId = PeerTranslation.ToWire(members.Cluster.Value),
-        FormedWith = { members.FormedWith.Select(v => ToWire(v.Node, v.Directory)) },
-        Members = { members.Members.Select(m => new Wire.Roster.Types.Member { NodeId = m.Node.Value, Address = m.PeerAddress }) },
+        BootstrapVoters = { members.BootstrapVoters.Select(v => ToWire(v.Node, v.Directory)) },
+        Members = { members.Members.Select(m => new Wire.MemberList.Types.Member { NodeId = m.Node.Value, Address = m.PeerAddress }) },
         Removed = { members.Removed.Select(r => ToWire(r.Node, r.Directory)) },
         Version = members.Version,
         History = members.Restores + 1 ?? 0,
@@ -34,21 +34,21 @@ internal static class MemberListTranslation
     public static WireVoter ToWire(NodeId node, DirectoryId directory) =>
         new() { NodeId = node.Value, DirectoryId = PeerTranslation.ToWire(directory.Value) };
 
-    /// <summary>Reads a peer's card and checks it against the cluster id that the peer reported, if any.</summary>
-    public static HandshakeData ToCard(Wire.Card card, ClusterId? cluster)
+    /// <summary>Reads a peer's handshake data and checks it against the cluster id that the peer reported, if any.</summary>
+    public static HandshakeData ToHandshakeData(Wire.HandshakeData data, ClusterId? cluster)
     {
-        ClusterMembers? members = card.Roster is null ? null : ToMemberList(card.Roster);
-        Guid? request = card.RecoveryRequest.IsEmpty ? null : PeerTranslation.Id(card.RecoveryRequest, "recovery_request");
+        ClusterMembers? members = data.MemberList is null ? null : ToMemberList(data.MemberList);
+        Guid? request = data.RecoveryRequest.IsEmpty ? null : PeerTranslation.Id(data.RecoveryRequest, "recovery_request");
         return members is null || cluster is null || members.Cluster == cluster
-            ? new HandshakeData(PeerChecks.Text(card.Address, "address"), members) { RecoveryRequest = request }
+            ? new HandshakeData(PeerChecks.Text(data.Address, "address"), members) { RecoveryRequest = request }
             : throw PeerViolation.Create($"the member list of cluster {members.Cluster} as a node of cluster {cluster}");
     }
 
-    public static ClusterMembers ToMemberList(Wire.Roster wire)
+    public static ClusterMembers ToMemberList(Wire.MemberList wire)
     {
         var list = new ClusterMembers(
             new ClusterId(PeerTranslation.Id(wire.ClusterId, "cluster_id")),
-            ToVoters(wire.FormedWith),
+            ToVoters(wire.BootstrapVoters),
             [
                 .. PeerChecks.AtMost(wire.Members, "members", ClusterMembers.NodesMax)
                     .Select(m => new ClusterNode(PeerChecks.RequiredNode(m.NodeId), PeerChecks.Text(m.Address, "address"))),
@@ -66,16 +66,16 @@ internal static class MemberListTranslation
         };
 
         // Validate fully: a joining node stores this member list.
-        bool isComplete = list.Cluster != default && (list.Members.Count == 0 || list.FormedWith.Count > 0);
+        bool isComplete = list.Cluster != default && (list.Members.Count == 0 || list.BootstrapVoters.Count > 0);
         return isComplete && list.Members.DistinctBy(m => m.Node).Count() == list.Members.Count
             ? list
             : throw PeerViolation.Create("a member list without a cluster id or initial voters, or with a node twice");
     }
 
-    public static FormedVoter[] ToVoters(IReadOnlyCollection<WireVoter> voters) =>
+    public static BootstrapVoter[] ToVoters(IReadOnlyCollection<WireVoter> voters) =>
     [
-        .. PeerChecks.AtMost(voters, "formed_with", VoterLists.NodesMax)
-            .Select(v => new FormedVoter(PeerChecks.RequiredNode(v.NodeId), DirectoryOf(v))),
+        .. PeerChecks.AtMost(voters, "bootstrap_voters", VoterSets.NodesMax)
+            .Select(v => new BootstrapVoter(PeerChecks.RequiredNode(v.NodeId), DirectoryOf(v))),
     ];
 
     private static DirectoryId DirectoryOf(WireVoter voter) => new(PeerTranslation.Id(voter.DirectoryId, "directory_id"));

@@ -2,41 +2,39 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using Wire = LogBroker.Protocol.Peer.V1;
-using WireMove = LogBroker.Protocol.Peer.V1.LoadsTold.Types.Move;
+using WireMove = LogBroker.Protocol.Peer.V1.LoadsResponse.Types.Move;
 
 namespace LogBroker.Server.Peers;
 
-/// <summary>
-/// Converts reassignment messages to and from protobuf, and validates what it reads. On the wire, <c>VotersTold</c> is a leader's report of
-/// current assignments, and <c>LoadsTold</c> a report of partition sizes and move progress. Pure.
-/// </summary>
+/// <summary>Converts reassignment messages to and from protobuf, and validates what it reads. Pure.</summary>
 internal static class MoveTranslation
 {
-    public static Wire.VotersTold ToWire(VotersReport report) => new()
+    public static Wire.VotersReport ToWire(VotersReport report) => new()
     {
         Outcomes =
         {
-            report.Outcomes.Select(o => new Wire.VotersTold.Types.Outcome
+            report.Outcomes.Select(o => new Wire.VotersReport.Types.Outcome
             {
                 TopicId = PeerTranslation.ToWire(o.Partition.Topic.Value),
                 Partition = o.Partition.Index,
                 Epoch = o.Settled.Epoch.Value,
                 Nodes = { o.Settled.Voters.Nodes.Select(n => n.Value) },
-                Change = o.Settled.Voters.ReassignmentId,
+                ReassignmentId = o.Settled.Voters.ReassignmentId,
             }),
         },
     };
 
-    public static VotersReport ToMessage(Wire.VotersTold report) => new(
+    public static VotersReport ToMessage(Wire.VotersReport report) => new(
     [
         .. PeerChecks.AtMost(report.Outcomes, "outcomes", VotersReport.OutcomesMax).Select(o => new ReportedVoters(
             PeerTranslation.Partition(o.TopicId, o.Partition),
-            new SettledVoters(PeerChecks.Epoch(o.Epoch), new ReplicaAssignment(VotersOf(o.Nodes), PeerChecks.ReassignmentId(o.Change))))),
+            new SettledVoters(
+                PeerChecks.Epoch(o.Epoch), new ReplicaAssignment(VotersOf(o.Nodes), PeerChecks.ReassignmentId(o.ReassignmentId))))),
     ]);
 
-    public static Wire.LoadsTold ToWire(LoadsReport report)
+    public static Wire.LoadsResponse ToWire(LoadsReport report)
     {
-        var wire = new Wire.LoadsTold { Round = report.Round, Last = report.IsLast, Loads = { report.Loads.Select(ToWire) } };
+        var wire = new Wire.LoadsResponse { Round = report.Round, Last = report.IsLast, Loads = { report.Loads.Select(ToWire) } };
         if (report.SpareBytes is { } spareBytes)
         {
             wire.SpareBytes = spareBytes;
@@ -45,7 +43,7 @@ internal static class MoveTranslation
         return wire;
     }
 
-    public static LoadsReport ToMessage(Wire.LoadsTold report) => new(
+    public static LoadsReport ToMessage(Wire.LoadsResponse report) => new(
         report.Round,
         [.. PeerChecks.AtMost(report.Loads, "loads", LoadsReport.LoadsMax).Select(ToLoad)],
         report.Last)
@@ -53,7 +51,7 @@ internal static class MoveTranslation
         SpareBytes = report.HasSpareBytes ? Math.Max(-1, report.SpareBytes) : null,
     };
 
-    private static Wire.LoadsTold.Types.Load ToWire(PartitionLoad load) => new()
+    private static Wire.LoadsResponse.Types.Load ToWire(PartitionLoad load) => new()
     {
         TopicId = PeerTranslation.ToWire(load.Partition.Topic.Value),
         Partition = load.Partition.Index,
@@ -63,7 +61,7 @@ internal static class MoveTranslation
         Move = load.Move is { } move ? ToWire(move) : null,
     };
 
-    private static PartitionLoad ToLoad(Wire.LoadsTold.Types.Load load) => new(
+    private static PartitionLoad ToLoad(Wire.LoadsResponse.Types.Load load) => new(
         PeerTranslation.Partition(load.TopicId, load.Partition),
         Math.Max(0, load.Bytes),
         load.InSync,
@@ -73,7 +71,7 @@ internal static class MoveTranslation
     };
 
     private static NodeId[] VotersOf(IReadOnlyCollection<int> nodes) => nodes.Count > 0 && nodes.Distinct().Count() == nodes.Count
-        ? [.. PeerChecks.AtMost(nodes, "nodes", VoterLists.NodesMax).Select(PeerChecks.RequiredNode)]
+        ? [.. PeerChecks.AtMost(nodes, "nodes", VoterSets.NodesMax).Select(PeerChecks.RequiredNode)]
         : throw PeerViolation.Create("a voter set that is empty or has a node twice");
 
     private static WireMove ToWire(MoveProgress move) => new()

@@ -22,7 +22,7 @@ internal static class PeerChecks
     public static NodeId RequiredNode(int node) => node > 0 ? new NodeId(node) : throw PeerViolation.Create($"node {node}");
 
     /// <summary>A reassignment id, or the initial value from cluster bootstrap.</summary>
-    public static long ReassignmentId(long change) => change >= VoterLists.NoChange
+    public static long ReassignmentId(long change) => change >= VoterSets.NoReassignment
         ? change
         : throw PeerViolation.Create($"change {change}");
 

@@ -18,10 +18,10 @@ internal sealed record PeerFrame(PeerFrameKind Kind, PeerMessage? Message, IMess
     public int EntryBytes => (Message as PartitionMessage)?.Entries?.Length ?? 0;
 
     /// <summary>
-    /// True for responses to fetches, forwarded requests (<c>DoorAnswered</c>), requests for copies and votes. A node sends those on the
+    /// True for responses to fetches, forwarded requests, requests for copies and votes. A node sends those on the
     /// stream that it accepted, and everything else on the stream that it dialed.
     /// </summary>
-    public bool IsResponse => Kind is PeerFrameKind.FetchAnswer or PeerFrameKind.DoorAnswered or PeerFrameKind.CopiesResponse
+    public bool IsResponse => Kind is PeerFrameKind.FetchResponse or PeerFrameKind.ForwardedResponse or PeerFrameKind.CopiesResponse
         || Message is PartitionMessage { Message: VoteResult };
 
     /// <summary>True for a fetch response, outgoing or received, with more than a few log entries.</summary>
@@ -33,7 +33,7 @@ internal sealed record PeerFrame(PeerFrameKind Kind, PeerMessage? Message, IMess
     public static PeerFrame Of(PeerMessage message) => message switch
     {
         PartitionMessage { Message: FetchRequest } => new PeerFrame(PeerFrameKind.Fetch, message, null),
-        PartitionMessage { Message: FetchResult } => new PeerFrame(PeerFrameKind.FetchAnswer, message, null),
+        PartitionMessage { Message: FetchResult } => new PeerFrame(PeerFrameKind.FetchResponse, message, null),
         Heartbeat => new PeerFrame(PeerFrameKind.Heartbeat, message, null),
         _ => PeerTranslation.ToFrame(message),
     };

@@ -34,7 +34,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     public override int GetSize(PeerFrame frame) => frame.Kind switch
     {
         PeerFrameKind.Fetch => PeerFetchCodec.SizeOf(FetchOf(frame)),
-        PeerFrameKind.FetchAnswer => PeerFetchAnswerCodec.SizeOf(ResponseOf(frame), frame.EntryBytes),
+        PeerFrameKind.FetchResponse => PeerFetchResponseCodec.SizeOf(ResponseOf(frame), frame.EntryBytes),
         PeerFrameKind.Heartbeat => PeerHeartbeatCodec.SizeOf(HeartbeatOf(frame)),
         _ => PeerFrameCodec.SizeOf(frame.Kind, frame.Body!.CalculateSize()),
     };
@@ -98,28 +98,28 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         return kind switch
         {
             PeerFrameKind.Fetch => new PeerFrame(kind, ReadFetch(member), null),
-            PeerFrameKind.FetchAnswer => new PeerFrame(kind, ReadResponse(member, owner), null),
+            PeerFrameKind.FetchResponse => new PeerFrame(kind, ReadResponse(member, owner), null),
             PeerFrameKind.Heartbeat => new PeerFrame(kind, ReadHeartbeat(member), null),
             PeerFrameKind.Hello => new PeerFrame(kind, null, Parse(Wire.Hello.Parser, member)),
             PeerFrameKind.Challenge => new PeerFrame(kind, null, Parse(Wire.Challenge.Parser, member)),
             PeerFrameKind.Proof => new PeerFrame(kind, null, Parse(Wire.Proof.Parser, member)),
-            PeerFrameKind.Card => new PeerFrame(kind, null, Parse(Wire.Card.Parser, member)),
+            PeerFrameKind.HandshakeData => new PeerFrame(kind, null, Parse(Wire.HandshakeData.Parser, member)),
             PeerFrameKind.Accepted => new PeerFrame(kind, null, Parse(Wire.Accepted.Parser, member)),
             PeerFrameKind.ClusterJoined => new PeerFrame(kind, null, Parse(Wire.ClusterJoined.Parser, member)),
             PeerFrameKind.Replica => Translate(kind, Parse(Wire.Replica.Parser, member)),
-            PeerFrameKind.Led => Translate(kind, Parse(Wire.Led.Parser, member)),
-            PeerFrameKind.LedAsked => Translate(kind, Parse(Wire.LedAsked.Parser, member)),
-            PeerFrameKind.FormingAsked => Translate(kind, Parse(Wire.FormingAsked.Parser, member)),
-            PeerFrameKind.FormingAnswered => Translate(kind, Parse(Wire.FormingAnswered.Parser, member)),
-            PeerFrameKind.OffsetsTopicAsked => Translate(kind, Parse(Wire.OffsetsTopicAsked.Parser, member)),
-            PeerFrameKind.EndsTold => Translate(kind, Parse(Wire.EndsTold.Parser, member)),
-            PeerFrameKind.FeatureAsked => Translate(kind, Parse(Wire.FeatureAsked.Parser, member)),
-            PeerFrameKind.DoorAnswered => Translate(kind, Parse(Wire.DoorAnswered.Parser, member)),
+            PeerFrameKind.Leaderships => Translate(kind, Parse(Wire.Leaderships.Parser, member)),
+            PeerFrameKind.LeadershipsRequest => Translate(kind, Parse(Wire.LeadershipsRequest.Parser, member)),
+            PeerFrameKind.BootstrapRequest => Translate(kind, Parse(Wire.BootstrapRequest.Parser, member)),
+            PeerFrameKind.BootstrapResponse => Translate(kind, Parse(Wire.BootstrapResponse.Parser, member)),
+            PeerFrameKind.OffsetsTopicRequest => Translate(kind, Parse(Wire.OffsetsTopicRequest.Parser, member)),
+            PeerFrameKind.PartitionOffsetsResponse => Translate(kind, Parse(Wire.PartitionOffsetsResponse.Parser, member)),
+            PeerFrameKind.FeatureRequest => Translate(kind, Parse(Wire.FeatureRequest.Parser, member)),
+            PeerFrameKind.ForwardedResponse => Translate(kind, Parse(Wire.ForwardedResponse.Parser, member)),
             PeerFrameKind.ClusterOffered => Translate(kind, Parse(Wire.ClusterOffered.Parser, member)),
-            PeerFrameKind.Roster => Translate(kind, Parse(Wire.Roster.Parser, member)),
-            PeerFrameKind.VotersTold => Translate(kind, Parse(Wire.VotersTold.Parser, member)),
-            PeerFrameKind.LoadsAsked => Translate(kind, Parse(Wire.LoadsAsked.Parser, member)),
-            PeerFrameKind.LoadsTold => Translate(kind, Parse(Wire.LoadsTold.Parser, member)),
+            PeerFrameKind.MemberList => Translate(kind, Parse(Wire.MemberList.Parser, member)),
+            PeerFrameKind.VotersReport => Translate(kind, Parse(Wire.VotersReport.Parser, member)),
+            PeerFrameKind.LoadsRequest => Translate(kind, Parse(Wire.LoadsRequest.Parser, member)),
+            PeerFrameKind.LoadsResponse => Translate(kind, Parse(Wire.LoadsResponse.Parser, member)),
             PeerFrameKind.RecoveryReport => Translate(kind, Parse(Wire.RecoveryReport.Parser, member)),
             PeerFrameKind.RecoveryDecision => Translate(kind, Parse(Wire.RecoveryDecision.Parser, member)),
             PeerFrameKind.Transaction => Translate(kind, Parse(Wire.TransactionFrame.Parser, member)),
@@ -147,7 +147,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
                 PeerFetchCodec.Write(fetch, output.GetSpan(fetchBytes)[..fetchBytes]);
                 output.Advance(fetchBytes);
                 break;
-            case PeerFrameKind.FetchAnswer:
+            case PeerFrameKind.FetchResponse:
                 WriteResponseHead(frame, output);
                 WriteResponseEnd(frame, output);
                 break;
@@ -205,15 +205,15 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     private static void WriteResponseHead(PeerFrame frame, IBufferWriter<byte> output)
     {
         var response = ResponseOf(frame);
-        int bytes = PeerFetchAnswerCodec.HeadBytes(response, frame.EntryBytes);
-        PeerFetchAnswerCodec.WriteHead(response, frame.EntryBytes, output.GetSpan(bytes)[..bytes]);
+        int bytes = PeerFetchResponseCodec.HeadBytes(response, frame.EntryBytes);
+        PeerFetchResponseCodec.WriteHead(response, frame.EntryBytes, output.GetSpan(bytes)[..bytes]);
         output.Advance(bytes);
     }
 
     private static void WriteResponseTail(PeerFrame frame, bool isIntact, IBufferWriter<byte> output)
     {
-        int bytes = PeerFetchAnswerCodec.TailBytes(frame.EntryBytes);
-        PeerFetchAnswerCodec.WriteTail(isIntact, output.GetSpan(bytes)[..bytes]);
+        int bytes = PeerFetchResponseCodec.TailBytes(frame.EntryBytes);
+        PeerFetchResponseCodec.WriteTail(isIntact, output.GetSpan(bytes)[..bytes]);
         output.Advance(bytes);
         WriteResponseEnd(frame, output);
     }
@@ -225,8 +225,8 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         if (result.TargetVoters is not null || result.ConfirmedRepetition != 0 || message.AppendedByMs != 0)
         {
             var response = ResponseOf(frame);
-            int bytes = PeerFetchAnswerCodec.ListsBytes(response);
-            PeerFetchAnswerCodec.WriteLists(response, output.GetSpan(bytes)[..bytes]);
+            int bytes = PeerFetchResponseCodec.EndBytes(response);
+            PeerFetchResponseCodec.WriteEnd(response, output.GetSpan(bytes)[..bytes]);
             output.Advance(bytes);
         }
     }
@@ -255,29 +255,29 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             fetch.SeenLeadershipCheck,
             fetch.HasVotingRights, fetch.WantsEntries, fetch.LogStart)
         {
-            MadeFor = fetch.ReassignmentId,
-            IsPatient = fetch.AcceptsDeferredWatermark,
+            ReassignmentId = fetch.ReassignmentId,
+            AcceptsDeferredWatermark = fetch.AcceptsDeferredWatermark,
             Repetition = fetch.Repetition,
         };
     }
 
-    private static PeerFetchAnswer ResponseOf(PeerFrame frame)
+    private static PeerFetchResponse ResponseOf(PeerFrame frame)
     {
         var message = (PartitionMessage)frame.Message!;
         var result = (FetchResult)message.Message;
-        return new PeerFetchAnswer(
-            message.Partition, message.Directory, result.Epoch, (Wire.FetchAnswer.Types.Outcome)result.Outcome, result.RequestedPosition,
+        return new PeerFetchResponse(
+            message.Partition, message.Directory, result.Epoch, (Wire.FetchResponse.Types.Outcome)result.Outcome, result.RequestedPosition,
             result.RequesterDirectory, result.Target, result.LeadershipCheck, result.HighWatermark, result.LogStart, result.Leader,
-            result.Readmit)
+            result.GrantsVotingRights)
         {
             AppendedMs = message.AppendedMs,
             AppendedByMs = message.AppendedByMs,
-            TargetLists = BytesOf(result.TargetVoters),
+            TargetVoters = BytesOf(result.TargetVoters),
             ConfirmedRepetition = result.ConfirmedRepetition,
         };
     }
 
-    private static byte[]? BytesOf(VoterLists? voters)
+    private static byte[]? BytesOf(VoterSets? voters)
     {
         if (voters is null)
         {
@@ -293,14 +293,14 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     {
         var heartbeat = (Heartbeat)frame.Message!;
         return new PeerHeartbeat(
-            heartbeat.Sequence, heartbeat.EchoBoot.Value, heartbeat.EchoSequence, heartbeat.LedDigest, heartbeat.LedCount,
+            heartbeat.Sequence, heartbeat.EchoBoot.Value, heartbeat.EchoSequence, heartbeat.LeadershipsDigest, heartbeat.LeadershipsCount,
             heartbeat.IsLeaving)
         {
             Disk = heartbeat.Disk.Directory.Value,
-            DiskAge = heartbeat.Disk.Generation,
-            NotedDisk = heartbeat.EchoDisk.Disk.Directory.Value,
-            NotedAge = heartbeat.EchoDisk.Disk.Generation,
-            IsOldCopy = heartbeat.EchoDisk.IsStale,
+            DiskGeneration = heartbeat.Disk.Generation,
+            EchoDisk = heartbeat.EchoDisk.Disk.Directory.Value,
+            EchoDiskGeneration = heartbeat.EchoDisk.Disk.Generation,
+            IsEchoDiskStale = heartbeat.EchoDisk.IsStale,
             Condition = (int)heartbeat.Condition,
             ClockMs = heartbeat.Clocks.OwnMs,
             AgreedClockMs = heartbeat.Clocks.AgreedMs,
@@ -322,33 +322,33 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             PeerChecks.Position(fetch.Appended),
             PeerChecks.Position(fetch.Durable),
             PeerChecks.Offset(fetch.HighWatermark),
-            PeerChecks.NonNegative(fetch.SeenRound, "seen_round"),
-            fetch.IsReadmitted,
-            fetch.WantsItems,
+            PeerChecks.NonNegative(fetch.SeenLeadershipCheck, "seen_leadership_check"),
+            fetch.HasVotingRights,
+            fetch.WantsEntries,
             PeerChecks.Offset(fetch.LogStart))
         {
-            ReassignmentId = PeerChecks.ReassignmentId(fetch.MadeFor),
-            AcceptsDeferredWatermark = fetch.IsPatient,
+            ReassignmentId = PeerChecks.ReassignmentId(fetch.ReassignmentId),
+            AcceptsDeferredWatermark = fetch.AcceptsDeferredWatermark,
             Repetition = PeerChecks.NonNegative(fetch.Repetition, "repetition"),
         });
     }
 
     private static PartitionMessage? ReadResponse(in ReadOnlySequence<byte> body, SharedBuffer? owner)
     {
-        if (!PeerFetchAnswerCodec.TryParse(body, out var response, out var items, out bool isIntact))
+        if (!PeerFetchResponseCodec.TryParse(body, out var response, out var entries, out bool isIntact))
         {
-            throw PeerViolation.Create($"{body.Length} bytes that are not a valid FetchAnswer");
+            throw PeerViolation.Create($"{body.Length} bytes that are not a valid FetchResponse");
         }
 
-        bool mayHaveItems = (FetchOutcome)response.Outcome is FetchOutcome.Items or FetchOutcome.Reset;
-        if (!Enum.IsDefined((FetchOutcome)response.Outcome) || (!items.IsEmpty && !mayHaveItems))
+        bool mayHaveEntries = (FetchOutcome)response.Outcome is FetchOutcome.Entries or FetchOutcome.Reset;
+        if (!Enum.IsDefined((FetchOutcome)response.Outcome) || (!entries.IsEmpty && !mayHaveEntries))
         {
-            throw PeerViolation.Create($"a FetchAnswer of outcome {response.Outcome} with {items.Length} bytes of log entries");
+            throw PeerViolation.Create($"a FetchResponse of outcome {response.Outcome} with {entries.Length} bytes of log entries");
         }
 
-        if (!VoterLists.TryReadOptional(response.TargetLists.Span, out var voters))
+        if (!VoterSets.TryReadOptional(response.TargetVoters.Span, out var voters))
         {
-            throw PeerViolation.Create($"target_lists of {response.TargetLists.Length} bytes that are not valid voter sets");
+            throw PeerViolation.Create($"target_voters of {response.TargetVoters.Length} bytes that are not valid voter sets");
         }
 
         var message = new PartitionMessage(PeerChecks.Partition(response.Partition), response.Directory, new FetchResult(
@@ -357,16 +357,16 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             PeerChecks.Position(response.Echoed),
             response.RequesterDirectory,
             PeerChecks.Position(response.Target),
-            PeerChecks.NonNegative(response.Round, "round"),
+            PeerChecks.NonNegative(response.LeadershipCheck, "leadership_check"),
             PeerChecks.Offset(response.HighWatermark),
             PeerChecks.Offset(response.LogStart),
-            response.Readmit,
+            response.GrantsVotingRights,
             PeerChecks.Node(response.Leader.Value))
         {
             TargetVoters = voters,
             ConfirmedRepetition = response.ConfirmedRepetition,
         });
-        if (items.IsEmpty)
+        if (entries.IsEmpty)
         {
             return message;
         }
@@ -378,7 +378,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
 
         return message with
         {
-            Received = owner?.BatchOf(items) ?? BatchBuffer.CopyOf(items),
+            Received = owner?.BatchOf(entries) ?? BatchBuffer.CopyOf(entries),
             AppendedMs = Math.Max(0, response.AppendedMs),
             AppendedByMs = Math.Max(0, response.AppendedByMs),
         };
@@ -395,14 +395,15 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             PeerChecks.NonNegative(heartbeat.Sequence, "sequence"),
             new BootId(heartbeat.EchoBoot),
             PeerChecks.NonNegative(heartbeat.EchoSequence, "echo_sequence"),
-            heartbeat.LedDigest,
-            (int)PeerChecks.NonNegative(heartbeat.LedCount, "led_count"),
+            heartbeat.LeadershipsDigest,
+            (int)PeerChecks.NonNegative(heartbeat.LeadershipsCount, "leaderships_count"),
             heartbeat.IsLeaving)
         {
-            Disk = new DiskGeneration(new DirectoryId(heartbeat.Disk), PeerChecks.NonNegative(heartbeat.DiskAge, "disk_age")),
+            Disk = new DiskGeneration(new DirectoryId(heartbeat.Disk), PeerChecks.NonNegative(heartbeat.DiskGeneration, "disk_generation")),
             EchoDisk = new StoredGeneration(
-                new DiskGeneration(new DirectoryId(heartbeat.NotedDisk), PeerChecks.NonNegative(heartbeat.NotedAge, "noted_age")),
-                heartbeat.IsOldCopy),
+                new DiskGeneration(
+                    new DirectoryId(heartbeat.EchoDisk), PeerChecks.NonNegative(heartbeat.EchoDiskGeneration, "echo_disk_generation")),
+                heartbeat.IsEchoDiskStale),
             Condition = (NodeCondition)Math.Clamp(heartbeat.Condition, 0, (int)NodeCondition.Unhealthy),
             Clocks = new ClockReport(heartbeat.ClockMs, heartbeat.AgreedClockMs, heartbeat.DeletionClockMs),
             IsWaitingToStop = heartbeat.IsWaitingToStop,

@@ -9,11 +9,11 @@ using Wire = LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Server.Peers;
 
 /// <summary>
-/// Runs the handshake that opens a peer stream. Its frames are Hello, Challenge, Proof, one Card (a node's address and member list) in each
-/// direction, and Accepted. Both nodes identify themselves and prove that they know the shared secret, if there is one; no peer data
-/// reaches the <see cref="IPeerReceiver"/> before that. It then decides from the peer's Card whether the peer is a member. The frame size
-/// limit is small until the peer is authenticated. The <c>Reads</c> field lists the features that a node supports; a peer that
-/// lacks one of <see cref="ClusterFeature.Baseline"/> is refused before the proof. Any failure ends the stream with a
+/// Runs the handshake that opens a peer stream. Its frames are Hello, Challenge, Proof, one HandshakeData (a node's address and member
+/// list) in each direction, and Accepted. Both nodes identify themselves and prove that they know the shared secret, if there is one; no
+/// peer data reaches the <see cref="IPeerReceiver"/> before that. It then decides from the peer's HandshakeData whether the peer is a
+/// member. The frame size limit is small until the peer is authenticated. The <c>Reads</c> field lists the features that a node supports;
+/// a peer that lacks one of <see cref="ClusterFeature.Baseline"/> is refused before the proof. Any failure ends the stream with a
 /// <see cref="PeerRefusals"/> status. Stateless; thread-safe.
 /// </summary>
 internal sealed class PeerHandshake(
@@ -23,7 +23,7 @@ internal sealed class PeerHandshake(
     Func<IReadOnlyCollection<PeerNode>> peers,
     IPeerReceiver receiver)
 {
-    /// <summary>The acceptor: reads Hello, sends Challenge, reads Proof, exchanges cards. The caller sends Accepted.</summary>
+    /// <summary>The acceptor: reads Hello, sends Challenge, reads Proof, exchanges HandshakeData. The caller sends Accepted.</summary>
     /// <returns>The dialer, authenticated by its certificate if the connection has TLS.</returns>
     public async ValueTask<PeerInfo> AcceptAsync(
         IAsyncStreamReader<PeerFrame> requests,
@@ -66,8 +66,8 @@ internal sealed class PeerHandshake(
         raiseFrameLimit();
         var own = isIdVerified ? receiver.Handshake : new HandshakeData("", receiver.Handshake.Members?.ForNonMember(claimed));
         await WriteAsync(responses, own, cancellationToken);
-        var card = MemberListTranslation.ToCard(await NextAsync<Wire.Card>(requests, cancellationToken), remote.Cluster);
-        if (receiver.OnHandshake(remote.Identity, isIdVerified ? card : HandshakeData.Blank) is { } refusal)
+        var data = MemberListTranslation.ToHandshakeData(await NextAsync<Wire.HandshakeData>(requests, cancellationToken), remote.Cluster);
+        if (receiver.OnHandshake(remote.Identity, isIdVerified ? data : HandshakeData.Blank) is { } refusal)
         {
             throw PeerRefusals.NotAMember(refusal);
         }
@@ -76,7 +76,7 @@ internal sealed class PeerHandshake(
             $"node {self.Node} does not know the address of node {claimed} yet, and its certificate names only a host");
     }
 
-    /// <summary>The dialer: sends Hello, reads Challenge, sends Proof, exchanges cards, reads Accepted.</summary>
+    /// <summary>The dialer: sends Hello, reads Challenge, sends Proof, exchanges HandshakeData, reads Accepted.</summary>
     /// <returns>The authenticated peer. If no particular node is expected, this is a discovery handshake, which opens no link.</returns>
     public async ValueTask<PeerInfo> DialAsync(
         NodeId expected,
@@ -117,8 +117,8 @@ internal sealed class PeerHandshake(
         raiseFrameLimit();
         var proof = new Wire.Proof { Mac = MacOf(secret, PeerInfo.DialerRole, local, remote, expected) };
         await requests.WriteAsync(new PeerFrame(PeerFrameKind.Proof, null, proof), WriteHint.Flush, cancellationToken);
-        var card = MemberListTranslation.ToCard(await NextAsync<Wire.Card>(responses, cancellationToken), remote.Cluster);
-        string? refusal = receiver.OnHandshake(remote.Identity, card);
+        var data = MemberListTranslation.ToHandshakeData(await NextAsync<Wire.HandshakeData>(responses, cancellationToken), remote.Cluster);
+        string? refusal = receiver.OnHandshake(remote.Identity, data);
 
         // Sent even to a rejected peer: that is how a node learns that it was removed.
         await WriteAsync(requests, receiver.Handshake, cancellationToken);
@@ -130,8 +130,9 @@ internal sealed class PeerHandshake(
     public RpcException UnknownNodeError(NodeId node) =>
         PeerRefusals.Unknown(node, self.Node, peers().Select(n => n.Node).Append(self.Node));
 
-    private static ValueTask WriteAsync(IAsyncStreamWriter<PeerFrame> frames, HandshakeData card, CancellationToken cancellationToken) =>
-        frames.WriteAsync(new PeerFrame(PeerFrameKind.Card, null, MemberListTranslation.ToWire(card)), WriteHint.Flush, cancellationToken);
+    private static ValueTask WriteAsync(IAsyncStreamWriter<PeerFrame> frames, HandshakeData data, CancellationToken cancellationToken) =>
+        frames.WriteAsync(
+            new PeerFrame(PeerFrameKind.HandshakeData, null, MemberListTranslation.ToWire(data)), WriteHint.Flush, cancellationToken);
 
     private static async ValueTask<T> NextAsync<T>(IAsyncStreamReader<PeerFrame> frames, CancellationToken cancellationToken)
         where T : class, IMessage
@@ -174,7 +175,7 @@ internal sealed class PeerHandshake(
             throw PeerRefusals.Duplicate(self.Node, self.Directory, remote.Identity.Directory);
         }
 
-        return remote; // even an unknown node, whose card may have a newer member list that includes it
+        return remote; // even an unknown node, whose HandshakeData may have a newer member list that includes it
     }
 
     /// <summary>Rejects a joining node, whose data directory is empty, if a running node already has its id.</summary>

@@ -90,7 +90,7 @@ internal sealed class PeerLink
 
     /// <summary>True for a frame that a link may carry in both directions.</summary>
     public static bool AllowsBothDirections(PeerFrame frame) => frame
-        is { Kind: PeerFrameKind.Fetch or PeerFrameKind.FetchAnswer, IsLarge: false }
+        is { Kind: PeerFrameKind.Fetch or PeerFrameKind.FetchResponse, IsLarge: false }
         or { Message: PartitionMessage { Message: VoteResult } };
 
     /// <summary>Queues a frame; the link takes ownership.</summary>
@@ -200,7 +200,7 @@ internal sealed class PeerLink
             Cluster = new ClusterId(PeerTranslation.Id(joined.ClusterId, "cluster_id"));
             _onClusterJoined(this, Cluster.Value);
         }
-        else if (frame.Kind is not PeerFrameKind.FetchAnswer)
+        else if (frame.Kind is not PeerFrameKind.FetchResponse)
         {
             throw PeerViolation.Create($"a {frame.Kind} frame after the handshake");
         }

@@ -9,40 +9,37 @@ using Wire = LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Server.Peers;
 
 /// <summary>
-/// Converts the peer messages that are not on the hot path to and from protobuf, and validates what it reads. The wire names are released
-/// and differ from the broker's: "Asked" is a request, "Told" and "Answered" a response, "Forming" is cluster bootstrap, "Roster" the
-/// member list, and "Door" a forwarded Kafka request. <c>LedAsked</c> carries three requests:
-/// which partitions the receiver leads (no fields), end offsets for consumer lag (<c>Places</c>), and a forwarded Kafka request.
-/// See protos/logbroker/peer/v1/peer.proto. Pure.
+/// Converts the peer messages that are not on the hot path to and from protobuf, and validates what it reads.
+/// protos/logbroker/peer/v1/peer.proto describes them. Pure.
 /// </summary>
 internal static class PeerTranslation
 {
     private const int IdBytes = 16;
-    private const int VotersMax = 2 * VoterLists.NodesMax;
+    private const int VotersMax = 2 * VoterSets.NodesMax;
 
     /// <summary>Converts a message to a frame.</summary>
     public static PeerFrame ToFrame(PeerMessage message) => message switch
     {
         PartitionMessage replica => new PeerFrame(PeerFrameKind.Replica, message, ToWire(replica)),
-        LedPartitions led => new PeerFrame(PeerFrameKind.Led, message, ToWire(led)),
-        LedPartitionsQuery => new PeerFrame(PeerFrameKind.LedAsked, message, new Wire.LedAsked()),
-        PartitionEndsQuery request => new PeerFrame(PeerFrameKind.LedAsked, message, ToWire(request)),
-        PartitionEndsReport report => new PeerFrame(PeerFrameKind.EndsTold, message, ToWire(report)),
-        ForwardedRequest request => new PeerFrame(PeerFrameKind.LedAsked, message, new Wire.LedAsked
+        LeadershipsReport report => new PeerFrame(PeerFrameKind.Leaderships, message, ToWire(report)),
+        LeadershipsQuery => new PeerFrame(PeerFrameKind.LeadershipsRequest, message, new Wire.LeadershipsRequest()),
+        PartitionOffsetsQuery request => new PeerFrame(PeerFrameKind.LeadershipsRequest, message, ToWire(request)),
+        PartitionOffsetsReport report => new PeerFrame(PeerFrameKind.PartitionOffsetsResponse, message, ToWire(report)),
+        ForwardedRequest request => new PeerFrame(PeerFrameKind.LeadershipsRequest, message, new Wire.LeadershipsRequest
         {
-            DoorId = ToWire(request.Id),
-            DoorQuestion = ByteString.CopyFrom(request.Payload.Span),
+            ForwardedId = ToWire(request.Id),
+            ForwardedPayload = ByteString.CopyFrom(request.Payload.Span),
         }),
-        ForwardedResponse reply => new PeerFrame(PeerFrameKind.DoorAnswered, message, new Wire.DoorAnswered
+        ForwardedResponse reply => new PeerFrame(PeerFrameKind.ForwardedResponse, message, new Wire.ForwardedResponse
         {
             Id = ToWire(reply.Id),
-            Answer = ByteString.CopyFrom(reply.Payload.Span),
+            Payload = ByteString.CopyFrom(reply.Payload.Span),
         }),
-        BootstrapQuery => new PeerFrame(PeerFrameKind.FormingAsked, message, new Wire.FormingAsked()),
-        OffsetsTopicRequest => new PeerFrame(PeerFrameKind.OffsetsTopicAsked, message, new Wire.OffsetsTopicAsked()),
+        BootstrapQuery => new PeerFrame(PeerFrameKind.BootstrapRequest, message, new Wire.BootstrapRequest()),
+        OffsetsTopicRequest => new PeerFrame(PeerFrameKind.OffsetsTopicRequest, message, new Wire.OffsetsTopicRequest()),
         FeatureRequest request => new PeerFrame(
-            PeerFrameKind.FeatureAsked, message, new Wire.FeatureAsked { Feature = request.Feature.Name }),
-        BootstrapReport reply => new PeerFrame(PeerFrameKind.FormingAnswered, message, new Wire.FormingAnswered
+            PeerFrameKind.FeatureRequest, message, new Wire.FeatureRequest { Feature = request.Feature.Name }),
+        BootstrapReport reply => new PeerFrame(PeerFrameKind.BootstrapResponse, message, new Wire.BootstrapResponse
         {
             Empty = reply.IsEmpty,
             ClusterId = reply.Cluster is { } cluster ? ToWire(cluster.Value) : ByteString.Empty,
@@ -50,13 +47,13 @@ internal static class PeerTranslation
         ClusterOffered offered => new PeerFrame(PeerFrameKind.ClusterOffered, message, ToWire(offered)),
         NodeRegistration registration =>
             new PeerFrame(PeerFrameKind.Registration, message, ToWire(registration.Node, registration.Defaults)),
-        MemberListUpdate report => new PeerFrame(PeerFrameKind.Roster, message, MemberListTranslation.ToWire(report.Members)),
-        VotersReport report => new PeerFrame(PeerFrameKind.VotersTold, message, MoveTranslation.ToWire(report)),
+        MemberListUpdate report => new PeerFrame(PeerFrameKind.MemberList, message, MemberListTranslation.ToWire(report.Members)),
+        VotersReport report => new PeerFrame(PeerFrameKind.VotersReport, message, MoveTranslation.ToWire(report)),
         LoadsQuery request => new PeerFrame(
-            PeerFrameKind.LoadsAsked, message, new Wire.LoadsAsked { Round = request.Round, OnlyMoving = request.OnlyMoving }),
+            PeerFrameKind.LoadsRequest, message, new Wire.LoadsRequest { Round = request.Round, OnlyMoving = request.OnlyMoving }),
         RecoveryReported reported => new PeerFrame(PeerFrameKind.RecoveryReport, message, reported.Report),
         RecoveryDecided decided => new PeerFrame(PeerFrameKind.RecoveryDecision, message, decided.Decision),
-        LoadsReport report => new PeerFrame(PeerFrameKind.LoadsTold, message, MoveTranslation.ToWire(report)),
+        LoadsReport report => new PeerFrame(PeerFrameKind.LoadsResponse, message, MoveTranslation.ToWire(report)),
         TransactionMessage transaction => new PeerFrame(PeerFrameKind.Transaction, message, TransactionTranslation.ToWire(transaction)),
         TransactionsTopicRequest => new PeerFrame(PeerFrameKind.TransactionsTopic, message, new Wire.TransactionsTopicFrame()),
         CompactionMessage compaction => new PeerFrame(PeerFrameKind.Compaction, message, TransactionTranslation.ToWire(compaction)),
@@ -77,33 +74,33 @@ internal static class PeerTranslation
     {
         Wire.Replica replica => new PartitionMessage(
             Partition(replica.TopicId, replica.Partition), new DirectoryId(Id(replica.DirectoryId, "directory_id")), ToMessage(replica)),
-        Wire.Led led => new LedPartitions(
+        Wire.Leaderships report => new LeadershipsReport(
         [
-            .. led.Partitions.Select(p => new LedPartition(Partition(p.TopicId, p.Partition), PeerChecks.Epoch(p.Epoch))
+            .. report.Partitions.Select(p => new PartitionLeadership(Partition(p.TopicId, p.Partition), PeerChecks.Epoch(p.Epoch))
             {
                 Lagging = [.. p.LaggingNodes.Select(PeerChecks.RequiredNode)],
             }),
         ]),
-        Wire.LedAsked { Places.Count: > 0 } request => ToMessage(request),
-        Wire.LedAsked { DoorQuestion.Length: > 0 } request =>
-            new ForwardedRequest(Id(request.DoorId, "door_id"), request.DoorQuestion.Memory),
-        Wire.LedAsked => new LedPartitionsQuery(),
-        Wire.EndsTold told => ToMessage(told),
-        Wire.DoorAnswered reply => new ForwardedResponse(Id(reply.Id, "id"), reply.Answer.Memory),
-        Wire.FormingAsked => new BootstrapQuery(),
-        Wire.OffsetsTopicAsked => new OffsetsTopicRequest(),
-        Wire.FeatureAsked requested => ClusterFeature.All.Contains(new ClusterFeature(requested.Feature))
+        Wire.LeadershipsRequest { Positions.Count: > 0 } request => ToMessage(request),
+        Wire.LeadershipsRequest { ForwardedPayload.Length: > 0 } request =>
+            new ForwardedRequest(Id(request.ForwardedId, "forwarded_id"), request.ForwardedPayload.Memory),
+        Wire.LeadershipsRequest => new LeadershipsQuery(),
+        Wire.PartitionOffsetsResponse response => ToMessage(response),
+        Wire.ForwardedResponse reply => new ForwardedResponse(Id(reply.Id, "id"), reply.Payload.Memory),
+        Wire.BootstrapRequest => new BootstrapQuery(),
+        Wire.OffsetsTopicRequest => new OffsetsTopicRequest(),
+        Wire.FeatureRequest requested => ClusterFeature.All.Contains(new ClusterFeature(requested.Feature))
             ? new FeatureRequest(new ClusterFeature(requested.Feature))
             : throw PeerViolation.Create($"the feature {PeerChecks.Text(requested.Feature, "feature")}"),
-        Wire.FormingAnswered reply => new BootstrapReport(reply.Empty, OptionalCluster(reply.ClusterId)),
+        Wire.BootstrapResponse reply => new BootstrapReport(reply.Empty, OptionalCluster(reply.ClusterId)),
         Wire.ClusterOffered offered => ToMessage(offered),
         Wire.Registration registration => new NodeRegistration(ToMessage(registration)) { Defaults = ToDefaults(registration.Defaults) },
-        Wire.Roster members => new MemberListUpdate(MemberListTranslation.ToMemberList(members)),
-        Wire.VotersTold told => MoveTranslation.ToMessage(told),
-        Wire.LoadsAsked request => new LoadsQuery(request.Round, request.OnlyMoving),
+        Wire.MemberList members => new MemberListUpdate(MemberListTranslation.ToMemberList(members)),
+        Wire.VotersReport response => MoveTranslation.ToMessage(response),
+        Wire.LoadsRequest request => new LoadsQuery(request.Round, request.OnlyMoving),
         Wire.RecoveryReport report when RecoveryMessages.IsValid(report) => new RecoveryReported(report),
         Wire.RecoveryDecision decision when RecoveryMessages.IsValid(decision) => new RecoveryDecided(decision),
-        Wire.LoadsTold told => MoveTranslation.ToMessage(told),
+        Wire.LoadsResponse response => MoveTranslation.ToMessage(response),
         Wire.TransactionFrame transaction => TransactionTranslation.ToMessage(transaction),
         Wire.TransactionsTopicFrame => new TransactionsTopicRequest(),
         Wire.CompactionFrame compaction => TransactionTranslation.ToMessage(compaction),
@@ -159,14 +156,14 @@ internal static class PeerTranslation
                     AppendedEpoch = vote.Appended.Epoch.Value,
                     AppendedOffset = vote.Appended.Offset.Value,
                     PreVote = vote.IsPreVote,
-                    Readmitted = vote.HasVotingRights,
+                    HasVotingRights = vote.HasVotingRights,
                 };
                 break;
             case VoteResult result:
-                replica.VoteAnswer = new Wire.VoteAnswer
+                replica.VoteResponse = new Wire.VoteResponse
                 {
                     Epoch = result.Epoch.Value,
-                    AskedEpoch = result.RequestedEpoch.Value,
+                    RequestedEpoch = result.RequestedEpoch.Value,
                     Granted = result.IsGranted && !result.IsInDoubt,
                     GrantedInDoubt = result.IsInDoubt,
                     PreVote = result.IsPreVote,
@@ -198,16 +195,16 @@ internal static class PeerTranslation
             PeerChecks.Epoch(replica.Vote.Epoch),
             PeerChecks.Position(replica.Vote.AppendedEpoch, replica.Vote.AppendedOffset),
             replica.Vote.PreVote,
-            replica.Vote.Readmitted),
-        Wire.Replica.MessageOneofCase.VoteAnswer => new VoteResult(
-            PeerChecks.Epoch(replica.VoteAnswer.Epoch),
-            PeerChecks.Epoch(replica.VoteAnswer.AskedEpoch),
-            replica.VoteAnswer.Granted || replica.VoteAnswer.GrantedInDoubt,
-            replica.VoteAnswer.PreVote,
-            PeerChecks.Node(replica.VoteAnswer.Leader),
-            new DirectoryId(Id(replica.VoteAnswer.CandidateDirectoryId, "candidate_directory_id")))
+            replica.Vote.HasVotingRights),
+        Wire.Replica.MessageOneofCase.VoteResponse => new VoteResult(
+            PeerChecks.Epoch(replica.VoteResponse.Epoch),
+            PeerChecks.Epoch(replica.VoteResponse.RequestedEpoch),
+            replica.VoteResponse.Granted || replica.VoteResponse.GrantedInDoubt,
+            replica.VoteResponse.PreVote,
+            PeerChecks.Node(replica.VoteResponse.Leader),
+            new DirectoryId(Id(replica.VoteResponse.CandidateDirectoryId, "candidate_directory_id")))
         {
-            IsInDoubt = replica.VoteAnswer.GrantedInDoubt,
+            IsInDoubt = replica.VoteResponse.GrantedInDoubt,
         },
         Wire.Replica.MessageOneofCase.BeginEpoch => new BeginEpoch(PeerChecks.Epoch(replica.BeginEpoch.Epoch)),
         Wire.Replica.MessageOneofCase.EndEpoch => new EndEpoch(
@@ -219,12 +216,12 @@ internal static class PeerTranslation
         _ => throw PeerViolation.Create("a Replica frame without a message"),
     };
 
-    private static Wire.Led ToWire(LedPartitions led)
+    private static Wire.Leaderships ToWire(LeadershipsReport report)
     {
-        var wire = new Wire.Led();
-        foreach (var one in led.Partitions)
+        var wire = new Wire.Leaderships();
+        foreach (var one in report.Partitions)
         {
-            wire.Partitions.Add(new Wire.Led.Types.Entry
+            wire.Partitions.Add(new Wire.Leaderships.Types.Entry
             {
                 TopicId = ToWire(one.Partition.Topic.Value),
                 Partition = one.Partition.Index,
@@ -236,12 +233,12 @@ internal static class PeerTranslation
         return wire;
     }
 
-    private static Wire.LedAsked ToWire(PartitionEndsQuery request) => new()
+    private static Wire.LeadershipsRequest ToWire(PartitionOffsetsQuery request) => new()
     {
         Round = request.Round,
-        Places =
+        Positions =
         {
-            request.Positions.Select(p => new Wire.LedAsked.Types.Place
+            request.Positions.Select(p => new Wire.LeadershipsRequest.Types.Position
             {
                 TopicId = ToWire(p.Partition.Topic.Value),
                 Partition = p.Partition.Index,
@@ -250,19 +247,19 @@ internal static class PeerTranslation
         },
     };
 
-    private static PartitionEndsQuery ToMessage(Wire.LedAsked request) => new(
+    private static PartitionOffsetsQuery ToMessage(Wire.LeadershipsRequest request) => new(
         PeerChecks.NonNegative(request.Round, "round"),
         [
-            .. PeerChecks.AtMost(request.Places, "places", PartitionEndsQuery.PositionsMax).Select(p => new LagPosition(
+            .. PeerChecks.AtMost(request.Positions, "positions", PartitionOffsetsQuery.PositionsMax).Select(p => new LagPosition(
                 Partition(p.TopicId, p.Partition), PeerChecks.Offset(new Offset(p.Next)))),
         ]);
 
-    private static Wire.EndsTold ToWire(PartitionEndsReport report) => new()
+    private static Wire.PartitionOffsetsResponse ToWire(PartitionOffsetsReport report) => new()
     {
         Round = report.Round,
-        Ends =
+        Offsets =
         {
-            report.Ends.Select(e => new Wire.EndsTold.Types.End
+            report.Offsets.Select(e => new Wire.PartitionOffsetsResponse.Types.Offsets
             {
                 LogStart = e.LogStart.Value,
                 HighWatermark = e.HighWatermark.Value,
@@ -272,10 +269,10 @@ internal static class PeerTranslation
         },
     };
 
-    private static PartitionEndsReport ToMessage(Wire.EndsTold report) => new(
+    private static PartitionOffsetsReport ToMessage(Wire.PartitionOffsetsResponse report) => new(
         PeerChecks.NonNegative(report.Round, "round"),
         [
-            .. PeerChecks.AtMost(report.Ends, "ends", PartitionEndsQuery.PositionsMax).Select(e => new PartitionEnd(
+            .. PeerChecks.AtMost(report.Offsets, "offsets", PartitionOffsetsQuery.PositionsMax).Select(e => new PartitionOffsets(
                 PeerChecks.Offset(new Offset(e.LogStart)),
                 PeerChecks.Offset(new Offset(e.HighWatermark)),
                 Math.Max(0, e.FirstMs))
@@ -284,17 +281,17 @@ internal static class PeerTranslation
             }),
         ]);
 
-    private static UnstableOffsets ToMessage(Wire.EndsTold.Types.Unstable held) =>
+    private static UnstableOffsets ToMessage(Wire.PartitionOffsetsResponse.Types.Unstable held) =>
         new(PeerChecks.Offset(new Offset(held.FromOffset)), PeerChecks.Offset(new Offset(held.UntilOffset)));
 
     private static Wire.ClusterOffered ToWire(ClusterOffered offered) => new()
     {
         ClusterId = ToWire(offered.Cluster.Value),
-        FormedWith = { offered.FormedWith.Select(v => MemberListTranslation.ToWire(v.Node, v.Directory)) },
+        BootstrapVoters = { offered.BootstrapVoters.Select(v => MemberListTranslation.ToWire(v.Node, v.Directory)) },
     };
 
     private static ClusterOffered ToMessage(Wire.ClusterOffered offered) => new(
-        new ClusterId(Id(offered.ClusterId, "cluster_id")), MemberListTranslation.ToVoters(offered.FormedWith));
+        new ClusterId(Id(offered.ClusterId, "cluster_id")), MemberListTranslation.ToVoters(offered.BootstrapVoters));
 
     private static Wire.Registration ToWire(NodeRecord node, IDictionary<string, string>? defaults) => new()
     {

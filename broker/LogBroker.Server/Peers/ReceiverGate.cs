@@ -8,8 +8,8 @@ internal sealed class ReceiverGate(IPeerReceiver receiver, CancellationToken sto
 {
     public HandshakeData Handshake => receiver.Handshake;
 
-    public string? OnHandshake(PeerIdentity peer, HandshakeData card) =>
-        stop.IsCancellationRequested ? null : receiver.OnHandshake(peer, card);
+    public string? OnHandshake(PeerIdentity peer, HandshakeData data) =>
+        stop.IsCancellationRequested ? null : receiver.OnHandshake(peer, data);
 
     public void Received(PeerIdentity from, PeerMessage message)
     {

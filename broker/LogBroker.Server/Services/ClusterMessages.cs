@@ -56,7 +56,7 @@ internal static class ClusterMessages
             InSync = replica.IsInSync,
             LagRecords = replica.LagRecords,
             LagMs = replica.LagMs,
-            Readmitted = replica.IsReadmitted,
+            Readmitted = replica.HasVotingRights,
         }));
         return message;
     }

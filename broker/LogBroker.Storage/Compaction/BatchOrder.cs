@@ -17,7 +17,7 @@ internal sealed class BatchOrder(Segment segment)
     public void Check(RecordBatch entry, long position)
     {
         bool isRepeatedMarker = position == 0 && segment.Base > Offset.Zero;
-        bool isInOrder = entry.BaseOffset == _next && (entry.IsEpochRow
+        bool isInOrder = entry.BaseOffset == _next && (entry.IsEpochMarker
             ? isRepeatedMarker || entry.LeaderEpoch > _epoch
             : !isRepeatedMarker && entry.LeaderEpoch == _epoch);
         if (!isInOrder)

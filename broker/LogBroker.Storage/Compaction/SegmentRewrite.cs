@@ -165,7 +165,7 @@ internal sealed class SegmentRewrite : IDisposable
     private void RewriteEntry(ReadOnlyMemory<byte> bytes)
     {
         var batch = new RecordBatch(bytes.Span);
-        if (batch.IsEpochRow)
+        if (batch.IsEpochMarker)
         {
             FlushEmpty();
             Write(batch.Bytes);

@@ -105,8 +105,8 @@ public sealed partial class DataDirectory
             return null;
         }
 
-        string nodes = string.Join(", ", meta.FormedWith.Select(v => v.Node));
-        return MetaFile.Refusal(meta.FormedWith switch
+        string nodes = string.Join(", ", meta.BootstrapVoters.Select(v => v.Node));
+        return MetaFile.Refusal(meta.BootstrapVoters switch
         {
             [] => $"{file}: the directory belongs to a cluster to be formed or joined; start with --cluster or --join, as before",
             [var only] when only.Node == meta.NodeId =>

@@ -257,10 +257,10 @@ public sealed partial class DataDirectory : IDisposable
     }
 
     /// <summary>Makes the node a member of a cluster (R27); durable when it returns.</summary>
-    public void Join(ClusterId cluster, IReadOnlyList<FormedVoter> bootstrapVoters)
+    public void Join(ClusterId cluster, IReadOnlyList<BootstrapVoter> bootstrapVoters)
     {
-        Invariant.Require(!Meta.IsFormed && !Meta.IsSingleNode && !IsNew);
-        ChangeMeta(meta => meta with { ClusterId = cluster, FormedWith = [.. bootstrapVoters] });
+        Invariant.Require(!Meta.IsBootstrapped && !Meta.IsSingleNode && !IsNew);
+        ChangeMeta(meta => meta with { ClusterId = cluster, BootstrapVoters = [.. bootstrapVoters] });
     }
 
     /// <summary>Raises the format version. Durable when it returns; cheap once it is done.</summary>
@@ -407,6 +407,6 @@ public sealed partial class DataDirectory : IDisposable
     private void BecomeClusterOfOne() => ChangeMeta(meta => meta with
     {
         IsSingleNode = false,
-        FormedWith = [new FormedVoter(meta.NodeId, meta.DirectoryId)],
+        BootstrapVoters = [new BootstrapVoter(meta.NodeId, meta.DirectoryId)],
     });
 }

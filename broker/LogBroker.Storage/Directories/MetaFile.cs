@@ -25,7 +25,7 @@ namespace LogBroker.Storage;
 public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId NodeId, DirectoryId DirectoryId, bool IsSingleNode)
 {
     /// <summary>The voters and their directory ids at cluster bootstrap (R27), ordered by id; empty for a standalone node.</summary>
-    public IReadOnlyList<FormedVoter> FormedWith { get; init; } = [];
+    public IReadOnlyList<BootstrapVoter> BootstrapVoters { get; init; } = [];
 
     /// <summary>The journal that the next start must replay, or null.</summary>
     public StoredJournal? Journal { get; init; }
@@ -34,7 +34,7 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
     public bool HasChecksum { get; init; } = true;
 
     /// <summary>True when the directory belongs to a cluster, of one node or more.</summary>
-    public bool IsFormed => ClusterId != default;
+    public bool IsBootstrapped => ClusterId != default;
 
     /// <summary>The format version of a new directory.</summary>
     public const int FirstFormatVersion = 1;
@@ -92,7 +92,7 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
             json.WriteNumber("nodeId", NodeId.Value);
             json.WriteString("directoryId", DirectoryId.ToString());
             json.WriteBoolean("loneVoter", IsSingleNode);
-            if (FormedWith.Count > 0)
+            if (BootstrapVoters.Count > 0)
             {
                 WriteVoters(json);
             }
@@ -133,7 +133,7 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
                 new DirectoryId(Guid.ParseExact(root.GetProperty("directoryId").GetString()!, "N")),
                 root.GetProperty("loneVoter").GetBoolean())
             {
-                FormedWith = root.TryGetProperty("formedWith", out JsonElement voters) ? ReadVoters(voters) : [],
+                BootstrapVoters = root.TryGetProperty("formedWith", out JsonElement voters) ? ReadVoters(voters) : [],
                 HasChecksum = root.TryGetProperty("checksum", out JsonElement checksum),
             };
             if (version >= FirstJournalFormatVersion)
@@ -186,9 +186,9 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
         HasDoubt = !isVersion5 && root.TryGetProperty("inDoubt", out JsonElement doubt) && doubt.GetBoolean(),
     };
 
-    private static FormedVoter[] ReadVoters(JsonElement voters) =>
+    private static BootstrapVoter[] ReadVoters(JsonElement voters) =>
     [
-        .. voters.EnumerateArray().Select(v => new FormedVoter(
+        .. voters.EnumerateArray().Select(v => new BootstrapVoter(
             new NodeId(v.GetProperty("nodeId").GetInt32()),
             new DirectoryId(Guid.ParseExact(v.GetProperty("directoryId").GetString()!, "N")))),
     ];
@@ -222,7 +222,7 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
     private void WriteVoters(Utf8JsonWriter json)
     {
         json.WriteStartArray("formedWith");
-        foreach (FormedVoter voter in FormedWith)
+        foreach (BootstrapVoter voter in BootstrapVoters)
         {
             json.WriteStartObject();
             json.WriteNumber("nodeId", voter.Node.Value);

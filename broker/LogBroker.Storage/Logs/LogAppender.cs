@@ -45,7 +45,7 @@ internal sealed class LogAppender(
         return outcome;
     }
 
-    public BrokerError? AppendMarker(Epoch epoch, VoterLists? lists)
+    public BrokerError? AppendMarker(Epoch epoch, VoterSets? voterSets)
     {
         log.RequireUsable();
         Invariant.Require(epoch > log.Epochs.Last);
@@ -54,7 +54,7 @@ internal sealed class LogAppender(
             return LogErrors.Quarantined(reason);
         }
 
-        var marker = new EpochRow(epoch, log.Bounds.End) { Lists = lists };
+        var marker = new EpochMarker(epoch, log.Bounds.End) { VoterSets = voterSets };
         Invariant.Require(!log.Epochs.LacksVoters(marker));
         var bytes = new byte[marker.Length];
         marker.WriteTo(bytes);
@@ -62,7 +62,7 @@ internal sealed class LogAppender(
     }
 
     /// <summary>Appends an epoch marker unchanged.</summary>
-    public BrokerError? AppendMarker(EpochRow marker, ReadOnlySpan<byte> bytes)
+    public BrokerError? AppendMarker(EpochMarker marker, ReadOnlySpan<byte> bytes)
     {
         if (!tailWriter.TryEraseLeftover())
         {

@@ -10,27 +10,27 @@ namespace LogBroker.Storage;
 /// </summary>
 public sealed class LogEpochs
 {
-    private readonly ImmutableArray<EpochRow> _markers;
+    private readonly ImmutableArray<EpochMarker> _markers;
 
-    private LogEpochs(ImmutableArray<EpochRow> markers) => _markers = markers;
+    private LogEpochs(ImmutableArray<EpochMarker> markers) => _markers = markers;
 
     /// <summary>No markers: epoch 0 everywhere.</summary>
     public static LogEpochs None { get; } = new([]);
 
     /// <summary>The markers, epochs ascending, starts never decreasing.</summary>
-    public ImmutableArray<EpochRow> Markers => _markers;
+    public ImmutableArray<EpochMarker> Markers => _markers;
 
     /// <summary>Epoch of the last marker, with or without records after it.</summary>
     public Epoch Last => _markers.IsEmpty ? Epoch.None : _markers[^1].Epoch;
 
     /// <summary>The voter sets of the last marker; null while the voters are still those of cluster bootstrap (R31).</summary>
-    public VoterLists? LastVoters => _markers.IsEmpty ? null : _markers[^1].Lists;
+    public VoterSets? LastVoters => _markers.IsEmpty ? null : _markers[^1].VoterSets;
 
     /// <summary>Builds the index from markers in log order.</summary>
-    public static LogEpochs Of(IEnumerable<EpochRow> markers)
+    public static LogEpochs Of(IEnumerable<EpochMarker> markers)
     {
         LogEpochs epochs = None;
-        foreach (EpochRow marker in markers)
+        foreach (EpochMarker marker in markers)
         {
             epochs = epochs.Add(marker);
         }
@@ -39,15 +39,16 @@ public sealed class LogEpochs
     }
 
     /// <summary>Returns a copy with one more marker. Once a marker has voter sets, all later ones must too (R31).</summary>
-    public LogEpochs Add(EpochRow marker)
+    public LogEpochs Add(EpochMarker marker)
     {
         Invariant.Require(_markers.IsEmpty || (marker.Epoch > _markers[^1].Epoch && marker.Start >= _markers[^1].Start));
         Invariant.Require(!LacksVoters(marker));
-        return new LogEpochs(_markers.Add(marker.Lists == LastVoters ? marker with { Lists = LastVoters } : marker)); // shares equal sets
+        // Equal voter sets are shared.
+        return new LogEpochs(_markers.Add(marker.VoterSets == LastVoters ? marker with { VoterSets = LastVoters } : marker));
     }
 
     /// <summary>The repeated marker for an offset that follows a record: that record's epoch and voter sets (R9, R31).</summary>
-    public EpochRow RepeatedMarkerAt(Offset offset) => MarkerAt(offset - 1) with { Start = offset };
+    public EpochMarker RepeatedMarkerAt(Offset offset) => MarkerAt(offset - 1) with { Start = offset };
 
     /// <summary>Epoch of the record at an offset: that of the last marker that starts there or before.</summary>
     public Epoch At(Offset offset) => MarkerAt(offset).Epoch;
@@ -94,7 +95,7 @@ public sealed class LogEpochs
     public bool Has(Epoch epoch) => IndexOf(epoch) >= 0;
 
     /// <summary>True when a marker has no voter sets but the last one does, so it may not be appended (R31).</summary>
-    internal bool LacksVoters(EpochRow next) => next.Lists is null && LastVoters is not null;
+    internal bool LacksVoters(EpochMarker next) => next.VoterSets is null && LastVoters is not null;
 
     /// <summary>
     /// The markers that remain after truncating at a position: drops higher epochs and later starts. Returns this instance when all remain,
@@ -112,14 +113,14 @@ public sealed class LogEpochs
     }
 
     /// <summary>Replaces earlier markers with the repeated marker of the first remaining file.</summary>
-    internal LogEpochs StartingWith(EpochRow repeated) =>
+    internal LogEpochs StartingWith(EpochMarker repeated) =>
         new([repeated, .. _markers.Where(r => r.Epoch > repeated.Epoch)]);
 
     /// <summary>The markers in the file that begins at an offset, the repeated one first, and then those of later files.</summary>
-    internal ImmutableArray<EpochRow> MarkersFrom(Offset baseOffset) =>
+    internal ImmutableArray<EpochMarker> MarkersFrom(Offset baseOffset) =>
         _markers is [var first, ..] && first.Start < baseOffset ? StartingWith(RepeatedMarkerAt(baseOffset)).Markers : _markers;
 
-    private EpochRow MarkerAt(Offset offset)
+    private EpochMarker MarkerAt(Offset offset)
     {
         for (int i = _markers.Length - 1; i >= 0; i--)
         {

@@ -25,7 +25,7 @@ internal sealed class LogIndexes(PublishedLog log)
                 throw new LogDamageException(new LogDamage(segment.Path, scanner.Position, scanner.Fault));
             }
 
-            if (!scanner.Current.IsEpochRow)
+            if (!scanner.Current.IsEpochMarker)
             {
                 rebuilt.Add(scanner.Current, scanner.Position, log.Config.IndexIntervalBytes);
             }

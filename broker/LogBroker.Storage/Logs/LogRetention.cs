@@ -5,9 +5,9 @@ namespace LogBroker.Storage;
 /// <summary>Advances the log start durably, then deletes the segments before it (R26). Used only by the log's single writer.</summary>
 /// <remarks>R26 is in docs/internals/replication.md.</remarks>
 internal sealed class LogRetention(
-    PublishedLog log, SegmentRoller roller, LogFlush flush, LogCheckpoint checkpoint, EpochRow? startToBackUp)
+    PublishedLog log, SegmentRoller roller, LogFlush flush, LogCheckpoint checkpoint, EpochMarker? startToBackUp)
 {
-    private EpochRow? _pendingStartBackup = startToBackUp;
+    private EpochMarker? _pendingStartBackup = startToBackUp;
 
     public void Advance(Offset offset)
     {
@@ -21,7 +21,7 @@ internal sealed class LogRetention(
         Invariant.RequireAtMost(offset, Offset.Min(bounds.HighWatermark, bounds.Flushed));
         log.RunOrExit("advance of the log start", () =>
         {
-            EpochRow start = log.Epochs.RepeatedMarkerAt(offset);
+            EpochMarker start = log.Epochs.RepeatedMarkerAt(offset);
             var batch = new StateBatch();
             StoredLogStart.Put(batch, log.Id, start);
             if (flush.LastMark.TailBase != Offset.None)
@@ -103,7 +103,7 @@ internal sealed class LogRetention(
     }
 
     /// <summary>Writes the log start to its backup file. Deferred on a full disk: the deletion may free space.</summary>
-    public void BackUpLogStart(EpochRow start)
+    public void BackUpLogStart(EpochMarker start)
     {
         _pendingStartBackup = null;
         try

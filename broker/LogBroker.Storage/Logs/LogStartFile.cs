@@ -15,9 +15,9 @@ internal static class LogStartFile
 
     private const byte Version = 1;
     private const int CrcBytes = 4;
-    private const int BytesMax = 1 + 4 + 8 + VoterLists.BytesMax + CrcBytes;
+    private const int BytesMax = 1 + 4 + 8 + VoterSets.BytesMax + CrcBytes;
 
-    public static EpochRow? Load(IDisk disk, string directory)
+    public static EpochMarker? Load(IDisk disk, string directory)
     {
         string path = directory + "/" + Name;
         if (!disk.FileExists(path))
@@ -35,7 +35,7 @@ internal static class LogStartFile
     }
 
     /// <summary>Stores it in one step; durable when it returns.</summary>
-    public static void Store(IDisk disk, string directory, EpochRow start)
+    public static void Store(IDisk disk, string directory, EpochMarker start)
     {
         byte[] bytes = [Version, .. StoredLogStart.Encode(start), .. new byte[CrcBytes]];
         BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(^CrcBytes), Crc32C.Compute(bytes.AsSpan(..^CrcBytes)));

@@ -87,7 +87,7 @@ internal sealed class LogTruncator(
     /// first, with a flag that marks the old files as obsolete. Otherwise a crash could leave an empty log at the old start with outdated
     /// voters, which could elect a second leader together with other replicas that missed the change.
     /// </summary>
-    public void Reset(EpochRow repeated)
+    public void Reset(EpochMarker repeated)
     {
         log.RequireUsable();
         LogPosition start = repeated.Position;
@@ -100,7 +100,7 @@ internal sealed class LogTruncator(
             {
                 var batch = new StateBatch();
                 RecoveryCheckpoint.Clear(batch, log.Id);
-                if (repeated.Lists is not null)
+                if (repeated.VoterSets is not null)
                 {
                     StoredLogStart.BeginReset(batch, log.Id, repeated);
                 }
@@ -147,7 +147,7 @@ internal sealed class LogTruncator(
     private LogPosition FindNewEnd(Epoch epoch, Offset offset, out Segment target, out long position)
     {
         Offset end = Offset.Min(offset, log.Bounds.End);
-        foreach (EpochRow marker in log.Epochs.Markers)
+        foreach (EpochMarker marker in log.Epochs.Markers)
         {
             if (marker.Epoch > epoch)
             {
@@ -176,7 +176,7 @@ internal sealed class LogTruncator(
                 }
 
                 bool isRepeatedMarker = position == 0 && target.Base > Offset.Zero;
-                if (!isRepeatedMarker && (batch.IsEpochRow ? batch.LeaderEpoch > epoch : batch.NextOffset > end))
+                if (!isRepeatedMarker && (batch.IsEpochMarker ? batch.LeaderEpoch > epoch : batch.NextOffset > end))
                 {
                     if (next < end)
                     {
@@ -278,12 +278,12 @@ internal sealed class LogTruncator(
         {
             Invariant.Require(scanner.MoveNext() == ScanStep.Batch);
             RecordBatch batch = scanner.Current;
-            if (!batch.IsEpochRow)
+            if (!batch.IsEpochMarker)
             {
                 segment.Index.Add(batch, scanner.Position, log.Config.IndexIntervalBytes);
             }
 
-            segment.OnRecovered(scanner.NextPosition, batch.NextOffset, !batch.IsEpochRow);
+            segment.OnRecovered(scanner.NextPosition, batch.NextOffset, !batch.IsEpochMarker);
         }
     }
 }

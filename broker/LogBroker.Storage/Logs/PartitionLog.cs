@@ -168,9 +168,9 @@ public sealed class PartitionLog : IDisposable
     /// <summary>Appends the marker that starts a leader's epoch. It may use the disk's headroom. Durable after the next flush.</summary>
     /// <param name="epoch">The new epoch.</param>
     /// <param name="nowMs">The broker's clock.</param>
-    /// <param name="lists">The epoch's voter sets. Null only while no marker has any (R31).</param>
+    /// <param name="voterSets">The epoch's voter sets. Null only while no marker has any (R31).</param>
     /// <returns>Null, or why nothing was written.</returns>
-    public BrokerError? AppendMarker(Epoch epoch, long nowMs, VoterLists? lists = null) => _appender.AppendMarker(epoch, lists);
+    public BrokerError? AppendMarker(Epoch epoch, long nowMs, VoterSets? voterSets = null) => _appender.AppendMarker(epoch, voterSets);
 
     /// <summary>
     /// Appends entries from the leader byte for byte: record batches and epoch markers in log order (R10). A batch must start at the log
@@ -315,10 +315,10 @@ public sealed class PartitionLog : IDisposable
 
     /// <summary>Empties the log and begins it at a leader's log start (R26, <em>reset</em>). Durable when it returns.</summary>
     /// <param name="start">The new log start.</param>
-    /// <param name="lists">The voter sets of the epoch of <paramref name="start"/>, if it has any (R31).</param>
-    public void Reset(LogPosition start, VoterLists? lists = null)
+    /// <param name="voterSets">The voter sets of the epoch of <paramref name="start"/>, if it has any (R31).</param>
+    public void Reset(LogPosition start, VoterSets? voterSets = null)
     {
-        var marker = new EpochRow(start.Epoch, start.Offset) { Lists = lists };
+        var marker = new EpochMarker(start.Epoch, start.Offset) { VoterSets = voterSets };
         _truncator.Reset(marker);
         _log.RunOrExit("reset", () => _retention.BackUpLogStart(marker));
     }

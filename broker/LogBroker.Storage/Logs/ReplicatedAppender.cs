@@ -37,7 +37,7 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
             {
                 error = Refused($"an entry after {next} is not a valid batch: {BatchScanner.Describe(fault)}");
             }
-            else if (!batch.IsEpochRow)
+            else if (!batch.IsEpochMarker)
             {
                 if (EmptyBatch.CanCutFront(batch, next))
                 {
@@ -90,7 +90,7 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
             return Refused($"a marker of epoch {batch.LeaderEpoch} after epoch {log.Epochs.Last}, at most {epochMax} is known");
         }
 
-        EpochRow marker = EpochRow.Of(batch);
+        EpochMarker marker = EpochMarker.Of(batch);
         return log.Epochs.LacksVoters(marker)
             ? Refused($"a marker of epoch {batch.LeaderEpoch} without voter sets after one with {log.Epochs.LastVoters}")
             : appender.AppendMarker(marker, batch.Bytes);

@@ -30,7 +30,7 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter tailWriter, Log
     public Segment StartSegment()
     {
         Offset baseOffset = log.Map.Tail is { } tail ? tail.NextOffset : log.Bounds.End;
-        EpochRow[] markers = baseOffset > Offset.Zero ? [new(log.Epochs.Last, baseOffset) { Lists = log.Epochs.LastVoters }] : [];
+        EpochMarker[] markers = baseOffset > Offset.Zero ? [new(log.Epochs.Last, baseOffset) { VoterSets = log.Epochs.LastVoters }] : [];
         Segment segment = CreateSegment(SegmentName.PathOf(log.Directory, baseOffset, SegmentName.Log), baseOffset, markers);
         segment.MarkDirectoryUnsynced();
         checkpoint.OnSegmentsChanged();
@@ -106,7 +106,7 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter tailWriter, Log
             {
                 log.RunOrExit("roll after epoch markers", () => log.ReleaseFromJournal(previous));
                 Offset next = previous.NextOffset;
-                EpochRow[] markers = [.. log.Epochs.Markers.Where(r => r.Start == next)];
+                EpochMarker[] markers = [.. log.Epochs.Markers.Where(r => r.Start == next)];
                 Segment created = CreateAtomically(next, [log.Epochs.RepeatedMarkerAt(next), .. markers]);
                 log.RunOrExit(
                     "roll after epoch markers", () => MoveMarkers(previous, previous.Bytes - markers.Sum(r => r.Length), created));
@@ -151,7 +151,7 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter tailWriter, Log
     }
 
     /// <summary>Creates a segment with these markers. Its file gets its name only when it is complete and durable.</summary>
-    private Segment CreateAtomically(Offset baseOffset, EpochRow[] markers)
+    private Segment CreateAtomically(Offset baseOffset, EpochMarker[] markers)
     {
         string path = SegmentName.PathOf(log.Directory, baseOffset, SegmentName.Log);
         string temporary = path + SegmentName.Temporary;
@@ -183,7 +183,7 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter tailWriter, Log
     }
 
     /// <summary>Creates a full-length segment file that begins with these markers. Leaves nothing if the disk is full.</summary>
-    private Segment CreateSegment(string path, Offset baseOffset, EpochRow[] markers)
+    private Segment CreateSegment(string path, Offset baseOffset, EpochMarker[] markers)
     {
         SegmentFile? file = null;
         try
@@ -195,7 +195,7 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter tailWriter, Log
             {
                 var bytes = new byte[markers.Sum(r => r.Length)];
                 int at = 0;
-                foreach (EpochRow marker in markers)
+                foreach (EpochMarker marker in markers)
                 {
                     marker.WriteTo(bytes.AsSpan(at));
                     at += marker.Length;

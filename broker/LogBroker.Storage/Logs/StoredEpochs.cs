@@ -7,7 +7,7 @@ namespace LogBroker.Storage;
 /// The copy of a log's epoch markers that belongs to its <see cref="RecoveryCheckpoint"/>. Numbers are big-endian.
 /// <code>
 ///   e  int8 version 1, or 2 when markers have voter sets; then per marker int32 epoch, int64 start
-///   v  with version 2 only: int8 version 1, then per marker that changes the voter sets int32 epoch, <see cref="VoterLists"/>
+///   v  with version 2 only: int8 version 1, then per marker that changes the voter sets int32 epoch, <see cref="VoterSets"/>
 /// </code>
 /// </summary>
 internal static class StoredEpochs
@@ -28,21 +28,22 @@ internal static class StoredEpochs
             return null;
         }
 
-        Dictionary<Epoch, VoterLists>? changes = value[0] == WithoutVoters
+        Dictionary<Epoch, VoterSets>? changes = value[0] == WithoutVoters
             ? []
-            : DecodeChanges(state.Get(StateKey.Of(partition, StateKind.VoterLists)));
+            : DecodeChanges(state.Get(StateKey.Of(partition, StateKind.VoterSets)));
         if (changes is null)
         {
             return LogEpochs.None;
         }
 
-        var markers = new List<EpochRow>();
-        VoterLists? lists = null;
+        var markers = new List<EpochMarker>();
+        VoterSets? voterSets = null;
         for (int at = 1; at < value.Length; at += MarkerBytes)
         {
             var epoch = new Epoch(BinaryPrimitives.ReadInt32BigEndian(value.AsSpan(at)));
-            lists = changes.GetValueOrDefault(epoch) ?? lists;
-            markers.Add(new EpochRow(epoch, new Offset(BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(at + 4)))) { Lists = lists });
+            voterSets = changes.GetValueOrDefault(epoch) ?? voterSets;
+            markers.Add(
+                new EpochMarker(epoch, new Offset(BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(at + 4)))) { VoterSets = voterSets });
         }
 
         return LogEpochs.Of(markers);
@@ -62,46 +63,46 @@ internal static class StoredEpochs
         batch.Put(StateKey.Of(partition, StateKind.EpochMarkers), value);
         if (epochs.LastVoters is not null)
         {
-            batch.Put(StateKey.Of(partition, StateKind.VoterLists), EncodeChanges(epochs));
+            batch.Put(StateKey.Of(partition, StateKind.VoterSets), EncodeChanges(epochs));
         }
     }
 
     private static byte[] EncodeChanges(LogEpochs epochs)
     {
         List<byte> value = [VotersVersion];
-        VoterLists? before = null;
-        foreach (EpochRow marker in epochs.Markers)
+        VoterSets? before = null;
+        foreach (EpochMarker marker in epochs.Markers)
         {
-            if (marker.Lists is { } lists && lists != before)
+            if (marker.VoterSets is { } voterSets && voterSets != before)
             {
-                var change = new byte[4 + lists.Length];
+                var change = new byte[4 + voterSets.Length];
                 BinaryPrimitives.WriteInt32BigEndian(change, marker.Epoch.Value);
-                lists.WriteTo(change.AsSpan(4));
+                voterSets.WriteTo(change.AsSpan(4));
                 value.AddRange(change);
-                before = lists;
+                before = voterSets;
             }
         }
 
         return [.. value];
     }
 
-    private static Dictionary<Epoch, VoterLists>? DecodeChanges(byte[]? value)
+    private static Dictionary<Epoch, VoterSets>? DecodeChanges(byte[]? value)
     {
         if (value is not [VotersVersion, _, ..])
         {
             return null;
         }
 
-        var changes = new Dictionary<Epoch, VoterLists>();
+        var changes = new Dictionary<Epoch, VoterSets>();
         for (ReadOnlySpan<byte> rest = value.AsSpan(1); !rest.IsEmpty;)
         {
-            if (rest.Length < 4 || !VoterLists.TryRead(rest[4..], out VoterLists? lists))
+            if (rest.Length < 4 || !VoterSets.TryRead(rest[4..], out VoterSets? voterSets))
             {
                 return null;
             }
 
-            changes[new Epoch(BinaryPrimitives.ReadInt32BigEndian(rest))] = lists;
-            rest = rest[(4 + lists.Length)..];
+            changes[new Epoch(BinaryPrimitives.ReadInt32BigEndian(rest))] = voterSets;
+            rest = rest[(4 + voterSets.Length)..];
         }
 
         return changes;

@@ -8,7 +8,7 @@ namespace LogBroker.Storage;
 /// still has them (R31 in docs/internals/replication.md). A reset empties the log and restarts it at the leader's log start. Each line
 /// shows a key's <see cref="StateKind"/> and its value, with big-endian numbers:
 /// <code>
-///   LogStart       int32 epoch, int64 offset, then the <see cref="VoterLists"/> of that epoch if it has any
+///   LogStart       int32 epoch, int64 offset, then the <see cref="VoterSets"/> of that epoch if it has any
 ///   MissingBefore  the same, for the last start that was stored because earlier segments were missing
 ///   DeletedBefore  int64 offset: the start that a deletion had stored before that
 ///   ResetBegun     int8 version 1; present only during a reset, and marks all existing segment files as obsolete
@@ -19,14 +19,14 @@ internal static class StoredLogStart
     private const int PositionBytes = 4 + 8;
 
     /// <summary>The stored log start, or null when there is none that can be read.</summary>
-    public static EpochRow? Load(IStateStore state, PartitionId partition) =>
+    public static EpochMarker? Load(IStateStore state, PartitionId partition) =>
         Decode(state.Get(StateKey.Of(partition, StateKind.LogStart)));
 
-    public static void Put(StateBatch batch, PartitionId partition, EpochRow start) =>
+    public static void Put(StateBatch batch, PartitionId partition, EpochMarker start) =>
         batch.Put(StateKey.Of(partition, StateKind.LogStart), Encode(start));
 
     /// <summary>Adds a start that passes missing segments. If they come back, they are kept.</summary>
-    public static void PutAfterMissing(StateBatch batch, PartitionId partition, EpochRow start, Offset deletedBefore)
+    public static void PutAfterMissing(StateBatch batch, PartitionId partition, EpochMarker start, Offset deletedBefore)
     {
         var deleted = new byte[sizeof(long)];
         BinaryPrimitives.WriteInt64BigEndian(deleted, deletedBefore.Value);
@@ -45,7 +45,7 @@ internal static class StoredLogStart
             : Offset.Zero;
 
     /// <summary>Adds the new log start of a reset, and a flag that marks the current files as obsolete.</summary>
-    public static void BeginReset(StateBatch batch, PartitionId partition, EpochRow start)
+    public static void BeginReset(StateBatch batch, PartitionId partition, EpochMarker start)
     {
         Put(batch, partition, start);
         batch.Put(StateKey.Of(partition, StateKind.ResetBegun), [1]);
@@ -59,23 +59,23 @@ internal static class StoredLogStart
         .Delete(StateKey.Of(partition, StateKind.ResetBegun))
         .Delete(StateKey.Of(partition, StateKind.SupersededUpto));
 
-    public static byte[] Encode(EpochRow start)
+    public static byte[] Encode(EpochMarker start)
     {
-        var value = new byte[PositionBytes + (start.Lists?.Length ?? 0)];
+        var value = new byte[PositionBytes + (start.VoterSets?.Length ?? 0)];
         BinaryPrimitives.WriteInt32BigEndian(value, start.Epoch.Value);
         BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(4), start.Start.Value);
-        start.Lists?.WriteTo(value.AsSpan(PositionBytes));
+        start.VoterSets?.WriteTo(value.AsSpan(PositionBytes));
         return value;
     }
 
-    public static EpochRow? Decode(ReadOnlySpan<byte> value)
+    public static EpochMarker? Decode(ReadOnlySpan<byte> value)
     {
-        if (value.Length < PositionBytes || !VoterLists.TryReadOptional(value[PositionBytes..], out VoterLists? lists))
+        if (value.Length < PositionBytes || !VoterSets.TryReadOptional(value[PositionBytes..], out VoterSets? voterSets))
         {
             return null;
         }
 
         var epoch = new Epoch(BinaryPrimitives.ReadInt32BigEndian(value));
-        return new EpochRow(epoch, new Offset(BinaryPrimitives.ReadInt64BigEndian(value[4..]))) { Lists = lists };
+        return new EpochMarker(epoch, new Offset(BinaryPrimitives.ReadInt64BigEndian(value[4..]))) { VoterSets = voterSets };
     }
 }

@@ -155,7 +155,7 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
                     return null;
                 }
 
-                if (!batch.IsEpochRow && batch.MaxTimestampMs >= timestampMs && FindInBatch(bytes, timestampMs, start, limit) is { } hit)
+                if (!batch.IsEpochMarker && batch.MaxTimestampMs >= timestampMs && FindInBatch(bytes, timestampMs, start, limit) is { } hit)
                 {
                     return hit;
                 }

@@ -127,7 +127,7 @@ public sealed record TopicConfig
     public int BatchBytesMax { get; init; } = Limits.BatchBytesDefault;
 
     /// <summary>The batch size limit: max.message.bytes, or what fits into a segment after its epoch marker if less.</summary>
-    public int AppendBytesMax => Math.Min(BatchBytesMax, SegmentBytesMax - EpochRow.Bytes);
+    public int AppendBytesMax => Math.Min(BatchBytesMax, SegmentBytesMax - EpochMarker.Bytes);
 
     /// <summary>message.timestamp.type.</summary>
     public TopicTimestampType TimestampType { get; init; }

@@ -6,7 +6,7 @@ namespace LogBroker.Storage;
 /// <param name="Start">Its first offset.</param>
 /// <param name="End">The position after its last entry.</param>
 /// <param name="VoterSets">The voter sets of its last epoch marker, if that has any.</param>
-public sealed record IntactPrefix(Offset Start, LogPosition End, VoterLists? VoterSets);
+public sealed record IntactPrefix(Offset Start, LogPosition End, VoterSets? VoterSets);
 
 /// <summary>
 /// Examines and repairs the files of a log that is not open. The caller decides whether records may go (R21 and R57 in
@@ -123,11 +123,11 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
     /// </summary>
     /// <param name="theirs">The epoch marker that is repeated before its first batch.</param>
     /// <param name="highWatermark">The stored high watermark of this replica.</param>
-    public bool EndsBefore(EpochRow theirs, Offset highWatermark) =>
+    public bool EndsBefore(EpochMarker theirs, Offset highWatermark) =>
         RecoveryCheckpoint.Load(env.State, id)?.Position.Epoch < theirs.Epoch && theirs.Start >= highWatermark;
 
     /// <summary>Empties the log at its next opening, and restarts it at a start that it <see cref="EndsBefore"/>.</summary>
-    public void ResetTo(EpochRow theirs, StateBatch batch)
+    public void ResetTo(EpochMarker theirs, StateBatch batch)
     {
         RecoveryCheckpoint.Clear(batch, id);
         StoredLogStart.BeginReset(batch, id, theirs);
@@ -202,7 +202,7 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
         env.State.Write(batch, sync: true);
         return true;
 
-        EpochRow? ReadRepeatedMarker()
+        EpochMarker? ReadRepeatedMarker()
         {
             try
             {

@@ -23,7 +23,7 @@ public sealed class LogFiles(LogEnvironment env, PartitionId id, string director
             using var scanner = new BatchScanner(file, 0);
             while (scanner.MoveNext() == ScanStep.Batch && scanner.Current.BaseOffset < until)
             {
-                if (!scanner.Current.IsEpochRow && scanner.Current.NextOffset > next)
+                if (!scanner.Current.IsEpochMarker && scanner.Current.NextOffset > next)
                 {
                     next = scanner.Current.NextOffset;
                     yield return scanner.CurrentMemory;

@@ -65,7 +65,7 @@ public sealed record RecoveryReport
 internal sealed record RecoveredLog(SegmentMap Map, LogEpochs Epochs, LogBounds Bounds)
 {
     /// <summary>A stored log start that <see cref="LogStartFile"/> lacks, or null.</summary>
-    public EpochRow? StartToBackUp { get; init; }
+    public EpochMarker? StartToBackUp { get; init; }
 
     /// <summary>See <see cref="PartitionLog.MissingBefore"/>.</summary>
     public Offset MissingBefore { get; init; }

@@ -94,7 +94,7 @@ internal sealed class LogRecovery
         }
 
         return _log.Epochs.Markers.IsEmpty || _log.End < _log.Start.Offset
-            ? new IntactPrefix(_log.Start.Offset, _log.Start, _log.StartMarker.Lists)
+            ? new IntactPrefix(_log.Start.Offset, _log.Start, _log.StartMarker.VoterSets)
             : new IntactPrefix(_log.Start.Offset, new LogPosition(_log.Epochs.Last, _log.End), _log.Epochs.LastVoters);
     }
 

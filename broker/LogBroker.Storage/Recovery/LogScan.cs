@@ -75,8 +75,8 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
                 break;
             }
 
-            segment.OnRecovered(scanner.NextPosition, log.End, endsWithRecord: !batch.IsEpochRow);
-            if (!batch.IsEpochRow)
+            segment.OnRecovered(scanner.NextPosition, log.End, endsWithRecord: !batch.IsEpochMarker);
+            if (!batch.IsEpochMarker)
             {
                 records = (scanner.NextPosition, log.Epochs);
             }
@@ -133,7 +133,7 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
 
     /// <summary>True for a file that begins with the expected repeated marker. Such a file was complete before it was renamed.</summary>
     private bool StartsWithMarker(Offset baseOffset, LogEpochs before) =>
-        log.FindRepeatedMarker(baseOffset) is { } marker && marker.Epoch == before.Last && marker.Lists == before.LastVoters;
+        log.FindRepeatedMarker(baseOffset) is { } marker && marker.Epoch == before.Last && marker.VoterSets == before.LastVoters;
 
     /// <summary>
     /// Deletes the files whose offsets lie inside the current segment: compaction merged them into it, and a crash undid their deletion.
@@ -169,7 +169,7 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
             return $"base offset is {batch.BaseOffset}, expected {log.End}";
         }
 
-        if (batch.IsEpochRow)
+        if (batch.IsEpochMarker)
         {
             if (batch.LeaderEpoch <= log.Epochs.Last)
             {
@@ -185,7 +185,7 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
                     : throw RecoveringLog.Damaged(segment.Path, position, reason);
             }
 
-            EpochRow marker = EpochRow.Of(batch);
+            EpochMarker marker = EpochMarker.Of(batch);
             if (log.Epochs.LacksVoters(marker))
             {
                 return $"an epoch marker without voter sets after one with {log.Epochs.LastVoters}";
@@ -208,12 +208,12 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
 
     private string? AddRepeatedMarker(Segment segment, RecordBatch batch)
     {
-        if (!batch.IsEpochRow || batch.BaseOffset != segment.Base)
+        if (!batch.IsEpochMarker || batch.BaseOffset != segment.Base)
         {
             return "the segment does not begin with a repeated epoch marker";
         }
 
-        EpochRow marker = EpochRow.Of(batch);
+        EpochMarker marker = EpochMarker.Of(batch);
         if (log.Epochs.Markers.IsEmpty)
         {
             log.Epochs = log.Epochs.Add(marker);
@@ -225,7 +225,7 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
             return $"a repeated marker of epoch {marker.Epoch} after a record of epoch {log.Epochs.Last}";
         }
 
-        return marker.Lists == log.Epochs.LastVoters ? null : $"a repeated marker with other voter sets than epoch {marker.Epoch} has";
+        return marker.VoterSets == log.Epochs.LastVoters ? null : $"a repeated marker with other voter sets than epoch {marker.Epoch} has";
     }
 
     /// <summary>Checks what follows the entries of a file: nothing, or, in an earlier file, the beginning of the next one.</summary>

@@ -13,7 +13,7 @@ internal sealed class RecoveredStart(RecoveringLog log, bool requiresStart)
     public bool IsInStateStore { get; private set; }
 
     /// <summary>The start, if <see cref="LogStartFile"/> lacks it. Earlier releases wrote no such file at a segment boundary.</summary>
-    public EpochRow? ToBackUp { get; private set; }
+    public EpochMarker? ToBackUp { get; private set; }
 
     /// <summary>The last start that the log took because earlier segments were missing; 0 if there is none.</summary>
     public Offset MissingBefore { get; private set; }
@@ -37,11 +37,11 @@ internal sealed class RecoveredStart(RecoveringLog log, bool requiresStart)
     }
 
     /// <summary>The greater of the two copies.</summary>
-    private EpochRow LoadStored()
+    private EpochMarker LoadStored()
     {
-        EpochRow? stored = StoredLogStart.Load(log.Env.State, log.Id);
+        EpochMarker? stored = StoredLogStart.Load(log.Env.State, log.Id);
         IsInStateStore = stored is not null;
-        EpochRow backup = LogStartFile.Load(log.Env.Disk, log.Directory) ?? default;
+        EpochMarker backup = LogStartFile.Load(log.Env.Disk, log.Directory) ?? default;
         if (stored is not { } known || known.Position <= backup.Position)
         {
             return backup;

@@ -17,7 +17,7 @@ internal sealed class RecoveringLog(LogEnvironment env, PartitionId id, string d
     public RecoveryCheckpoint? Checkpoint { get; set; }
 
     /// <summary>The log start, with the voter sets of its epoch.</summary>
-    public EpochRow StartMarker { get; set; }
+    public EpochMarker StartMarker { get; set; }
 
     /// <summary>The log start.</summary>
     public LogPosition Start => StartMarker.Position;
@@ -32,16 +32,18 @@ internal sealed class RecoveringLog(LogEnvironment env, PartitionId id, string d
     public Offset End { get; set; }
 
     /// <summary>Reads the copy of the last epoch marker that begins every segment but the first. Throws if it is missing.</summary>
-    public EpochRow RepeatedMarkerOf(Offset baseOffset) =>
+    public EpochMarker RepeatedMarkerOf(Offset baseOffset) =>
         FindRepeatedMarker(baseOffset) ?? throw Damaged(PathOf(baseOffset), 0, "the first segment lacks a leading repeated epoch marker");
 
     /// <summary>The repeated epoch marker of a file; null when it begins with something else.</summary>
-    public EpochRow? FindRepeatedMarker(Offset baseOffset)
+    public EpochMarker? FindRepeatedMarker(Offset baseOffset)
     {
         using IDiskFile file = Env.Disk.Open(PathOf(baseOffset), DiskAccess.ReadOnly);
-        var bytes = new byte[EpochRow.BytesMax];
+        var bytes = new byte[EpochMarker.BytesMax];
         int count = file.Read(0, bytes);
-        return EpochRow.TryRead(bytes.AsSpan(0, count), out EpochRow first) == BatchFault.None && first.Start == baseOffset ? first : null;
+        return EpochMarker.TryRead(bytes.AsSpan(0, count), out EpochMarker first) == BatchFault.None && first.Start == baseOffset
+            ? first
+            : null;
     }
 
     public Segment OpenSegment(Offset baseOffset)

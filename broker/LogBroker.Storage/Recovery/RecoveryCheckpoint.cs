@@ -75,7 +75,7 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
     public static void Clear(StateBatch batch, PartitionId partition) => batch
         .Delete(StateKey.Of(partition, StateKind.Checkpoint))
         .Delete(StateKey.Of(partition, StateKind.EpochMarkers))
-        .Delete(StateKey.Of(partition, StateKind.VoterLists))
+        .Delete(StateKey.Of(partition, StateKind.VoterSets))
         .Delete(StateKey.Of(partition, StateKind.Segments))
         .Delete(StateKey.Of(partition, StateKind.CleanedUpto))
         .Delete(StateKey.Of(partition, StateKind.TombstonesExpiry))

@@ -117,7 +117,7 @@ internal sealed class TrustedSegments(RecoveringLog log)
             return true;
         }
 
-        EpochRow expected = checkpoint.Epochs.RepeatedMarkerAt(checkpoint.FileBase);
+        EpochMarker expected = checkpoint.Epochs.RepeatedMarkerAt(checkpoint.FileBase);
         if (expected.Epoch == Epoch.None && checkpoint.Epochs.Markers is [{ } first, ..] && first.Start == checkpoint.FileBase)
         {
             expected = first;

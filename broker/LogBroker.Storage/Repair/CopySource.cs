@@ -11,7 +11,7 @@ namespace LogBroker.Storage;
 public sealed record BatchCopies(ReadOnlyMemory<byte> Batches, bool LacksBatch, LogPosition Start, Offset SupersededUpto)
 {
     /// <summary>If the batch is deleted: the epoch marker that is repeated before the first remaining batch, if that is known.</summary>
-    public EpochRow? FirstBatchMarker { get; init; }
+    public EpochMarker? FirstBatchMarker { get; init; }
 }
 
 /// <summary>One step of verifying a log for another replica has found no damage.</summary>
@@ -69,7 +69,7 @@ internal sealed class CopySource(LogEnvironment env, PartitionId id, string dire
         ReadOnlyMemory<byte> batches = hasBatch ? ReadBatches(wanted.Offset) : default;
 
         // Loaded last, because they are stored before the files change. Batches before the start may have been emptied.
-        EpochRow start = StoredLogStart.Load(env.State, id) ?? new EpochRow(Epoch.None, Offset.Zero);
+        EpochMarker start = StoredLogStart.Load(env.State, id) ?? new EpochMarker(Epoch.None, Offset.Zero);
         Offset cleaned = RecoveryCheckpoint.LoadCleanedUpto(env.State, id);
         Offset superseded = Offset.Max(cleaned, RecoveryCheckpoint.LoadSupersededUpto(env.State, id));
         return wanted.Offset < start.Start
@@ -147,7 +147,7 @@ internal sealed class CopySource(LogEnvironment env, PartitionId id, string dire
     }
 
     /// <summary>A trim may put the start inside a batch, where no empty log can begin.</summary>
-    private EpochRow? FindFirstBatchMarker(EpochRow start)
+    private EpochMarker? FindFirstBatchMarker(EpochMarker start)
     {
         if (start.Start == end && segments is not null)
         {

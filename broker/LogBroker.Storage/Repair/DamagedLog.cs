@@ -6,7 +6,7 @@ namespace LogBroker.Storage;
 /// <param name="Position">The position after its last entry.</param>
 /// <param name="VoterSets">The voter sets of its last epoch marker, if that has any.</param>
 /// <param name="IsWhole">False if damage ends it there.</param>
-public sealed record DamagedLogEnd(LogPosition Position, VoterLists? VoterSets, bool IsWhole);
+public sealed record DamagedLogEnd(LogPosition Position, VoterSets? VoterSets, bool IsWhole);
 
 /// <summary>
 /// Reads a log around its damage, and empties the batches that an operator has given up (R70 in docs/internals/replication.md). What it
@@ -162,19 +162,19 @@ public sealed class DamagedLog
             while ((step = scanner.MoveNext()) == ScanStep.Batch)
             {
                 RecordBatch batch = scanner.Current;
-                if (batch.BaseOffset != end || (!batch.IsEpochRow && batch.LeaderEpoch != epochs.Last))
+                if (batch.BaseOffset != end || (!batch.IsEpochMarker && batch.LeaderEpoch != epochs.Last))
                 {
                     return false;
                 }
 
-                if (!batch.IsEpochRow)
+                if (!batch.IsEpochMarker)
                 {
                     onBatch(batch);
                     end = batch.NextOffset;
                 }
                 else if (batch.LeaderEpoch > epochs.Last)
                 {
-                    epochs = epochs.Add(EpochRow.Of(batch));
+                    epochs = epochs.Add(EpochMarker.Of(batch));
                 }
             }
 

@@ -17,7 +17,7 @@ namespace LogBroker.Storage;
 internal sealed class IntactBatches(
     FileWindow file, Offset baseOffset, LogEpochs epochs, Func<IndexEntries?> loadIndex, Offset end, long? endPosition)
 {
-    private readonly ImmutableArray<EpochRow> _markers = epochs.MarkersFrom(baseOffset);
+    private readonly ImmutableArray<EpochMarker> _markers = epochs.MarkersFrom(baseOffset);
     private readonly Lazy<IndexEntries?> _index = new(loadIndex, LazyThreadSafetyMode.None);
     private Place _known = new(0, baseOffset, 0);
     private Place _afterCopies = new(0, baseOffset, 0);
@@ -263,8 +263,9 @@ internal sealed class IntactBatches(
     {
         while (place.Markers < _markers.Length && _markers[place.Markers].Start == place.Next)
         {
-            EpochRow expected = _markers[place.Markers];
-            if (EpochRow.TryRead(file.At(place.Position, expected.Length).Span, out EpochRow found) != BatchFault.None || found != expected)
+            EpochMarker expected = _markers[place.Markers];
+            if (EpochMarker.TryRead(file.At(place.Position, expected.Length).Span, out EpochMarker found) != BatchFault.None
+                || found != expected)
             {
                 Report(place.Position, $"the marker of epoch {expected.Epoch} is damaged or missing");
             }

@@ -214,7 +214,7 @@ public abstract class SegmentCheck
 
     private bool Fits(RecordBatch batch)
     {
-        if (batch.IsEpochRow || batch.BaseOffset > Next || batch.LeaderEpoch != Epochs.At(Next))
+        if (batch.IsEpochMarker || batch.BaseOffset > Next || batch.LeaderEpoch != Epochs.At(Next))
         {
             return false;
         }

@@ -18,7 +18,7 @@ public sealed class SegmentRepair : SegmentCheck
 
     private readonly RecoveringLog _log;
     private readonly RecoveryCheckpoint _checkpoint;
-    private readonly ImmutableArray<EpochRow> _markers;
+    private readonly ImmutableArray<EpochMarker> _markers;
     private readonly ArrayBufferWriter<byte> _pending = new();
     private long _writtenBytes;
     private int _markersWritten;
@@ -239,7 +239,7 @@ public sealed class SegmentRepair : SegmentCheck
     {
         while (_markersWritten < _markers.Length && _markers[_markersWritten].Start == _next)
         {
-            EpochRow marker = _markers[_markersWritten++];
+            EpochMarker marker = _markers[_markersWritten++];
             marker.WriteTo(_pending.GetSpan(marker.Length));
             _pending.Advance(marker.Length);
             _lastEntryBytes = marker.Length;

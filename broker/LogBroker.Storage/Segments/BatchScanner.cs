@@ -105,7 +105,7 @@ internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
             return Bad($"crc expected {batch.Crc:x8}, got {crc:x8}");
         }
 
-        if (batch.IsEpochRow && batch.Check() != BatchFault.None)
+        if (batch.IsEpochMarker && batch.Check() != BatchFault.None)
         {
             return Bad("the voter sets of an epoch marker cannot be read");
         }

@@ -63,7 +63,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
                 RecordBatch batch = Header(ref window, position);
                 int totalBytes = batch.TotalBytes;
                 bool isFirst = position == start;
-                if (!isFirst && (batch.IsEpochRow || batch.NextOffset > limit || position + totalBytes - start > bytesMax))
+                if (!isFirst && (batch.IsEpochMarker || batch.NextOffset > limit || position + totalBytes - start > bytesMax))
                 {
                     break;
                 }
@@ -149,7 +149,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
                     break;
                 }
 
-                bool isMarker = batch.IsEpochRow;
+                bool isMarker = batch.IsEpochMarker;
                 if (!isMarker)
                 {
                     bool startsInEmpty = position == start && EmptyBatch.CanCutFront(batch, next);
@@ -211,7 +211,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
         while (position < end)
         {
             RecordBatch batch = Header(ref window, position);
-            if (batch.IsEpochRow ? batch.LeaderEpoch > from.Epoch : batch.NextOffset > from.Offset)
+            if (batch.IsEpochMarker ? batch.LeaderEpoch > from.Epoch : batch.NextOffset > from.Offset)
             {
                 break;
             }
@@ -303,7 +303,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
         while (position < end)
         {
             RecordBatch batch = Header(ref window, position);
-            if (!batch.IsEpochRow && batch.NextOffset > offset)
+            if (!batch.IsEpochMarker && batch.NextOffset > offset)
             {
                 return batch.BaseOffset <= offset
                     ? position
@@ -353,7 +353,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
 
         var batch = new RecordBatch(bytes);
         return batch.CheckHeader() == BatchFault.None
-            && !batch.IsEpochRow
+            && !batch.IsEpochMarker
             && batch.LastOffset - segment.Base == entry.RelativeOffset
             && entry.Position + (long)batch.TotalBytes <= segment.Bytes;
     }

@@ -70,7 +70,7 @@ public enum StateKind : byte
     EpochMarkers = (byte)'e',
 
     /// <summary>Voter sets of the stored epoch markers, where they have any. Written by the log, in one batch with them.</summary>
-    VoterLists = (byte)'v',
+    VoterSets = (byte)'v',
 
     /// <summary>Closed segments up to the checkpoint, with lengths and append times. Written by the log, in one batch with it.</summary>
     Segments = (byte)'s',

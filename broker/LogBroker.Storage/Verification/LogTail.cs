@@ -6,7 +6,7 @@ namespace LogBroker.Storage;
 /// <param name="End">The position after the last intact entry.</param>
 /// <param name="VoterSets">The voter sets of its last epoch marker, if that has any.</param>
 /// <param name="LastTimestampMs">The largest timestamp of the segment's last batch of records, or -1.</param>
-public sealed record LogTail(LogPosition End, VoterLists? VoterSets, long LastTimestampMs)
+public sealed record LogTail(LogPosition End, VoterSets? VoterSets, long LastTimestampMs)
 {
     /// <summary>Reads the directory of a partition; changes nothing.</summary>
     public static LogTail Read(IDisk disk, string partition)
@@ -19,8 +19,8 @@ public sealed record LogTail(LogPosition End, VoterLists? VoterSets, long LastTi
             while (scanner.MoveNext() == ScanStep.Batch)
             {
                 RecordBatch batch = scanner.Current;
-                tail = batch.IsEpochRow && EpochRow.TryRead(batch.Bytes, out EpochRow marker) == BatchFault.None
-                    ? tail with { End = marker.Position, VoterSets = marker.Lists }
+                tail = batch.IsEpochMarker && EpochMarker.TryRead(batch.Bytes, out EpochMarker marker) == BatchFault.None
+                    ? tail with { End = marker.Position, VoterSets = marker.VoterSets }
                     : tail with { End = new LogPosition(batch.LeaderEpoch, batch.NextOffset), LastTimestampMs = batch.MaxTimestampMs };
             }
         }

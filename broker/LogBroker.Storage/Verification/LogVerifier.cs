@@ -43,7 +43,7 @@ public static class LogVerifier
             .Select(e => SegmentName.TryParse(e.Name, SegmentName.Log))
             .OfType<Offset>()
             .Order()];
-        EpochRow? previousEnd = null; // the marker that the next file must begin with
+        EpochMarker? previousEnd = null; // the marker that the next file must begin with
         for (int i = 0; i < bases.Count; i++)
         {
             if (previousEnd is { } expected && bases[i] < expected.Start && bases.Contains(expected.Start))
@@ -54,7 +54,7 @@ public static class LogVerifier
             }
 
             SegmentReport report = VerifySegment(disk, partition, bases[i], previousEnd, i + 1 < bases.Count ? bases[i + 1] : null);
-            previousEnd = new EpochRow(report.LastEpoch, report.NextOffset) { Lists = report.LastVoters };
+            previousEnd = new EpochMarker(report.LastEpoch, report.NextOffset) { VoterSets = report.LastVoters };
             yield return report;
         }
     }
@@ -80,7 +80,7 @@ public static class LogVerifier
             partition, path, baseOffset, previousEnd.Offset, 0, file.Length, 0, 0, 0, previousEnd.Epoch, -1, [note]);
     }
 
-    private static SegmentReport VerifySegment(IDisk disk, string partition, Offset baseOffset, EpochRow? previousEnd, Offset? nextBase)
+    private static SegmentReport VerifySegment(IDisk disk, string partition, Offset baseOffset, EpochMarker? previousEnd, Offset? nextBase)
     {
         string path = SegmentName.PathOf(partition, baseOffset, SegmentName.Log);
         var walk = new SegmentWalk(path, baseOffset, previousEnd);

@@ -50,7 +50,7 @@ internal static class SegmentTail
         using var scanner = new BatchScanner(file, from);
         while (scanner.MoveNext() == ScanStep.Batch && scanner.Current.BaseOffset == next)
         {
-            next = scanner.Current.IsEpochRow ? next : scanner.Current.NextOffset;
+            next = scanner.Current.IsEpochMarker ? next : scanner.Current.NextOffset;
         }
 
         return (scanner.Position, next);

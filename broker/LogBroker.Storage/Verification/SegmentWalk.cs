@@ -13,15 +13,15 @@ internal sealed class SegmentWalk
 {
     private readonly string _path;
     private readonly Offset _base;
-    private readonly EpochRow? _previousSegmentEnd;
+    private readonly EpochMarker? _previousSegmentEnd;
     private readonly List<BatchLocation> _locations = [];
-    private EpochRow _lastMarker;
-    private EpochRow _lastRecordMarker; // the epoch marker in force at the last record
+    private EpochMarker _lastMarker;
+    private EpochMarker _lastRecordMarker; // the epoch marker in force at the last record
 
     /// <param name="path">The segment file.</param>
     /// <param name="baseOffset">The base offset in the file's name.</param>
     /// <param name="previousEnd">Where the file before it ended; null for the first one.</param>
-    public SegmentWalk(string path, Offset baseOffset, EpochRow? previousEnd)
+    public SegmentWalk(string path, Offset baseOffset, EpochMarker? previousEnd)
     {
         _path = path;
         _base = baseOffset;
@@ -39,7 +39,7 @@ internal sealed class SegmentWalk
 
     public Epoch LastEpoch => _lastMarker.Epoch;
 
-    public VoterLists? LastVoters => _lastMarker.Lists;
+    public VoterSets? LastVoters => _lastMarker.VoterSets;
 
     public long Bytes { get; private set; }
 
@@ -116,9 +116,9 @@ internal sealed class SegmentWalk
         }
 
         bool isRepeatedMarker = position == 0 && _base > Offset.Zero;
-        if (batch.IsEpochRow)
+        if (batch.IsEpochMarker)
         {
-            return CheckMarker(EpochRow.Of(batch), isRepeatedMarker);
+            return CheckMarker(EpochMarker.Of(batch), isRepeatedMarker);
         }
 
         if (isRepeatedMarker)
@@ -140,14 +140,14 @@ internal sealed class SegmentWalk
         return null;
     }
 
-    private string? CheckMarker(EpochRow marker, bool isRepeatedMarker)
+    private string? CheckMarker(EpochMarker marker, bool isRepeatedMarker)
     {
         if (isRepeatedMarker && _previousSegmentEnd is not null && marker.Epoch != LastEpoch)
         {
             return $"a repeated marker of epoch {marker.Epoch} after a record of epoch {LastEpoch}";
         }
 
-        if (isRepeatedMarker && _previousSegmentEnd is not null && marker.Lists != LastVoters)
+        if (isRepeatedMarker && _previousSegmentEnd is not null && marker.VoterSets != LastVoters)
         {
             return $"a repeated marker with other voter sets than epoch {marker.Epoch} has";
         }
@@ -157,7 +157,7 @@ internal sealed class SegmentWalk
             return $"a marker of epoch {marker.Epoch} after one of epoch {LastEpoch}";
         }
 
-        if (marker.Lists is null && LastVoters is not null)
+        if (marker.VoterSets is null && LastVoters is not null)
         {
             return $"an epoch marker without voter sets after one with {LastVoters}";
         }

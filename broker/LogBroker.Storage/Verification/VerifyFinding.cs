@@ -50,7 +50,7 @@ public sealed record SegmentReport(
     IReadOnlyList<VerifyFinding> Findings)
 {
     /// <summary>The voter sets of the last epoch marker, if it has any.</summary>
-    public VoterLists? LastVoters { get; init; }
+    public VoterSets? LastVoters { get; init; }
 
     /// <summary>True if a read of the segment or of its indexes has failed.</summary>
     public bool IsUnreadable { get; init; }

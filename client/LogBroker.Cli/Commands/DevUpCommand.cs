@@ -114,7 +114,7 @@ internal static class DevUpCommand
     /// Whether all nodes have joined and all partitions are in sync. Unlike the health check, ignores a nearly full disk.
     /// </summary>
     internal static bool IsReady(SurveyView view, int nodes) =>
-        view.IsFormed && view.Nodes.Count == nodes && view.Nodes.All(n => n is { Presence: NodeContact.Online, HasJoined: true })
+        view.IsBootstrapped && view.Nodes.Count == nodes && view.Nodes.All(n => n is { Presence: NodeContact.Online, HasJoined: true })
         && view.ControllerNodeId != 0 && view.Partitions.All(p => p.Progress.Count > 0 && !p.IsUnderReplicated);
 
     private static void RequireRunning(string root, DevState state)

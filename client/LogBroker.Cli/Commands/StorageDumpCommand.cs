@@ -142,7 +142,7 @@ internal static class StorageDumpCommand
     private static OutputRecord ToRecord(StoredPartition partition, DumpedBatch dumped)
     {
         RecordBatch batch = dumped.Batch;
-        VoterLists? voterSets = batch.IsEpochRow ? EpochRow.Of(batch).Lists : null;
+        VoterSets? voterSets = batch.IsEpochMarker ? EpochMarker.Of(batch).VoterSets : null;
         return new OutputRecord
         {
             { "topic", partition.Topic },
@@ -156,19 +156,19 @@ internal static class StorageDumpCommand
             { "codec", batch.Codec.ToString().ToLowerInvariant() },
             { "timestampType", batch.TimestampType.ToString() },
             { "maxTimestampMs", batch.MaxTimestampMs, TimestampText.Of(batch.MaxTimestampMs) },
-            { "producerId", batch.IsEpochRow ? -1 : batch.ProducerId.Value },
-            { "producerEpoch", batch.IsEpochRow ? -1 : (int)batch.ProducerEpoch },
-            { "baseSequence", batch.IsEpochRow ? -1 : batch.BaseSequence },
+            { "producerId", batch.IsEpochMarker ? -1 : batch.ProducerId.Value },
+            { "producerEpoch", batch.IsEpochMarker ? -1 : (int)batch.ProducerEpoch },
+            { "baseSequence", batch.IsEpochMarker ? -1 : batch.BaseSequence },
             { "crc", batch.Crc.ToString("x8", System.Globalization.CultureInfo.InvariantCulture) },
             { "voters", Numbers(voterSets?.Voters) },
             { "nextVoters", Numbers(voterSets?.Next) },
-            { "change", voterSets?.Change ?? VoterLists.NoChange, voterSets is null ? "" : null },
+            { "change", voterSets?.ReassignmentId ?? VoterSets.NoReassignment, voterSets is null ? "" : null },
         };
     }
 
     private static string KindOf(RecordBatch batch)
     {
-        if (batch.IsEpochRow)
+        if (batch.IsEpochMarker)
         {
             return "epoch";
         }

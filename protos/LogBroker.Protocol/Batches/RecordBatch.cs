@@ -51,7 +51,7 @@ public readonly ref struct RecordBatch
     public bool IsControl => (Attributes & BatchHeader.ControlBit) != 0;
 
     /// <summary>True for an epoch marker (the entry that starts a leader epoch): a control batch without records. Not validated.</summary>
-    public bool IsEpochRow => RecordsCount == 0 && IsControl;
+    public bool IsEpochMarker => RecordsCount == 0 && IsControl;
 
     /// <summary>True for a batch whose records were all compacted away: it stands for its offsets, see <see cref="EmptyBatch"/>.</summary>
     public bool IsEmpty => RecordsCount == 0 && !IsControl;
@@ -150,9 +150,9 @@ public readonly ref struct RecordBatch
             return BatchFault.BadMagic;
         }
 
-        if (IsEpochRow)
+        if (IsEpochMarker)
         {
-            return EpochRow.HeaderIsValid(this) ? BatchFault.None : BatchFault.BadHeader;
+            return EpochMarker.HeaderIsValid(this) ? BatchFault.None : BatchFault.BadHeader;
         }
 
         bool isValid = (Attributes & BatchHeader.UnusedBits) == 0
@@ -168,9 +168,9 @@ public readonly ref struct RecordBatch
     /// <summary>All checks of a whole batch: header and CRC, and the voter sets of an epoch marker.</summary>
     public BatchFault Check()
     {
-        if (IsEpochRow)
+        if (IsEpochMarker)
         {
-            return EpochRow.TryRead(_bytes, out _);
+            return EpochMarker.TryRead(_bytes, out _);
         }
 
         BatchFault fault = CheckHeader();

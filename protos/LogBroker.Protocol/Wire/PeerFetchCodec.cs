@@ -3,7 +3,6 @@ using System.Buffers;
 namespace LogBroker.Protocol;
 
 /// <summary>A <c>Fetch</c> between nodes; fields as in peer.proto. Nothing is checked but that it parses.</summary>
-/// <remarks>SeenRound: the last leadership check seen. IsReadmitted: has regained voting rights. Items: log entries.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerFetch(
     PartitionId Partition,
@@ -12,16 +11,16 @@ public readonly record struct PeerFetch(
     LogPosition Appended,
     LogPosition Durable,
     Offset HighWatermark,
-    long SeenRound,
-    bool IsReadmitted,
-    bool WantsItems,
+    long SeenLeadershipCheck,
+    bool HasVotingRights,
+    bool WantsEntries,
     Offset LogStart)
 {
     /// <summary>The id of the reassignment that created the replica.</summary>
-    public long MadeFor { get; init; } = VoterLists.NoChange;
+    public long ReassignmentId { get; init; } = VoterSets.NoReassignment;
 
     /// <summary>True when a high watermark update may be deferred to the next entries or timer tick.</summary>
-    public bool IsPatient { get; init; }
+    public bool AcceptsDeferredWatermark { get; init; }
 
     /// <summary>The number of a repeated fetch; 0 for any other.</summary>
     public long Repetition { get; init; }
@@ -42,12 +41,12 @@ public static class PeerFetchCodec
     private const int DurableEpochField = 7;
     private const int DurableOffsetField = 8;
     private const int HighWatermarkField = 9;
-    private const int SeenRoundField = 10;
-    private const int ReadmittedField = 11;
-    private const int WantsItemsField = 12;
+    private const int SeenLeadershipCheckField = 10;
+    private const int HasVotingRightsField = 11;
+    private const int WantsEntriesField = 12;
     private const int LogStartField = 13;
-    private const int MadeForField = 14;
-    private const int PatientField = 15;
+    private const int ReassignmentIdField = 14;
+    private const int AcceptsDeferredWatermarkField = 15;
     private const int RepetitionField = 16;
     private const uint IdWire = WireFormat.LengthDelimited;
 
@@ -68,12 +67,12 @@ public static class PeerFetchCodec
         writer.Field(DurableEpochField, fetch.Durable.Epoch.Value);
         writer.Field(DurableOffsetField, fetch.Durable.Offset.Value);
         writer.Field(HighWatermarkField, fetch.HighWatermark.Value);
-        writer.Field(SeenRoundField, fetch.SeenRound);
-        writer.Field(ReadmittedField, fetch.IsReadmitted ? 1 : 0);
-        writer.Field(WantsItemsField, fetch.WantsItems ? 1 : 0);
+        writer.Field(SeenLeadershipCheckField, fetch.SeenLeadershipCheck);
+        writer.Field(HasVotingRightsField, fetch.HasVotingRights ? 1 : 0);
+        writer.Field(WantsEntriesField, fetch.WantsEntries ? 1 : 0);
         writer.Field(LogStartField, fetch.LogStart.Value);
-        writer.Field(MadeForField, unchecked(fetch.MadeFor + 1));
-        writer.Field(PatientField, fetch.IsPatient ? 1 : 0);
+        writer.Field(ReassignmentIdField, unchecked(fetch.ReassignmentId + 1));
+        writer.Field(AcceptsDeferredWatermarkField, fetch.AcceptsDeferredWatermark ? 1 : 0);
         writer.Field(RepetitionField, fetch.Repetition);
         Invariant.Require(writer.Written == destination.Length);
     }
@@ -103,12 +102,12 @@ public static class PeerFetchCodec
         + WireFormat.FieldSize(fetch.Durable.Epoch.Value)
         + WireFormat.FieldSize(fetch.Durable.Offset.Value)
         + WireFormat.FieldSize(fetch.HighWatermark.Value)
-        + WireFormat.FieldSize(fetch.SeenRound)
-        + WireFormat.FieldSize(fetch.IsReadmitted ? 1 : 0)
-        + WireFormat.FieldSize(fetch.WantsItems ? 1 : 0)
+        + WireFormat.FieldSize(fetch.SeenLeadershipCheck)
+        + WireFormat.FieldSize(fetch.HasVotingRights ? 1 : 0)
+        + WireFormat.FieldSize(fetch.WantsEntries ? 1 : 0)
         + WireFormat.FieldSize(fetch.LogStart.Value)
-        + WireFormat.FieldSize(unchecked(fetch.MadeFor + 1))
-        + WireFormat.FieldSize(fetch.IsPatient ? 1 : 0)
+        + WireFormat.FieldSize(unchecked(fetch.ReassignmentId + 1))
+        + WireFormat.FieldSize(fetch.AcceptsDeferredWatermark ? 1 : 0)
         + (fetch.Repetition == 0 ? 0 : WireFormat.FieldSize(fetch.Repetition) + 1);
 
     private struct Fields
@@ -123,8 +122,8 @@ public static class PeerFetchCodec
         private long _durableOffset;
         private long _highWatermark;
         private long _seenLeadershipCheck;
-        private bool _isReadmitted;
-        private bool _wantsItems;
+        private bool _hasVotingRights;
+        private bool _wantsEntries;
         private long _logStart;
         private long _reassignmentIdPlusOne;
         private bool _mayDeferHighWatermark;
@@ -138,12 +137,12 @@ public static class PeerFetchCodec
             new LogPosition(new Epoch(_durableEpoch), new Offset(_durableOffset)),
             new Offset(_highWatermark),
             _seenLeadershipCheck,
-            _isReadmitted,
-            _wantsItems,
+            _hasVotingRights,
+            _wantsEntries,
             new Offset(_logStart))
         {
-            MadeFor = unchecked(_reassignmentIdPlusOne - 1),
-            IsPatient = _mayDeferHighWatermark,
+            ReassignmentId = unchecked(_reassignmentIdPlusOne - 1),
+            AcceptsDeferredWatermark = _mayDeferHighWatermark,
             Repetition = _repetition,
         };
 
@@ -158,12 +157,12 @@ public static class PeerFetchCodec
             DurableEpochField << 3 => reader.TryReadInt32(out _durableEpoch),
             DurableOffsetField << 3 => reader.TryReadInt64(out _durableOffset),
             HighWatermarkField << 3 => reader.TryReadInt64(out _highWatermark),
-            SeenRoundField << 3 => reader.TryReadInt64(out _seenLeadershipCheck),
-            ReadmittedField << 3 => reader.TryReadBool(out _isReadmitted),
-            WantsItemsField << 3 => reader.TryReadBool(out _wantsItems),
+            SeenLeadershipCheckField << 3 => reader.TryReadInt64(out _seenLeadershipCheck),
+            HasVotingRightsField << 3 => reader.TryReadBool(out _hasVotingRights),
+            WantsEntriesField << 3 => reader.TryReadBool(out _wantsEntries),
             LogStartField << 3 => reader.TryReadInt64(out _logStart),
-            MadeForField << 3 => reader.TryReadInt64(out _reassignmentIdPlusOne),
-            PatientField << 3 => reader.TryReadBool(out _mayDeferHighWatermark),
+            ReassignmentIdField << 3 => reader.TryReadInt64(out _reassignmentIdPlusOne),
+            AcceptsDeferredWatermarkField << 3 => reader.TryReadBool(out _mayDeferHighWatermark),
             RepetitionField << 3 => reader.TryReadInt64(out _repetition),
             _ => reader.TrySkip(tag),
         };

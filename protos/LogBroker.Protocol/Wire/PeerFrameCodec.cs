@@ -24,8 +24,8 @@ public enum PeerFrameKind
     /// <summary>A replica's fetch request; see <see cref="PeerFetchCodec"/>.</summary>
     Fetch = 5,
 
-    /// <summary>A fetch response; see <see cref="PeerFetchAnswerCodec"/>.</summary>
-    FetchAnswer = 6,
+    /// <summary>A fetch response; see <see cref="PeerFetchResponseCodec"/>.</summary>
+    FetchResponse = 6,
 
     /// <summary>A heartbeat; see <see cref="PeerHeartbeatCodec"/>.</summary>
     Heartbeat = 7,
@@ -34,16 +34,16 @@ public enum PeerFrameKind
     Replica = 8,
 
     /// <summary>The partitions that a node leads.</summary>
-    Led = 9,
+    Leaderships = 9,
 
-    /// <summary>Requests <see cref="Led"/> or the offsets of partitions, or forwards a Kafka request.</summary>
-    LedAsked = 10,
+    /// <summary>Requests <see cref="Leaderships"/> or the offsets of partitions, or forwards a Kafka request.</summary>
+    LeadershipsRequest = 10,
 
     /// <summary>Asks whether the receiver has no cluster yet, and so may bootstrap one.</summary>
-    FormingAsked = 11,
+    BootstrapRequest = 11,
 
     /// <summary>A bootstrap response.</summary>
-    FormingAnswered = 12,
+    BootstrapResponse = 12,
 
     /// <summary>Announces a newly bootstrapped cluster.</summary>
     ClusterOffered = 13,
@@ -55,31 +55,31 @@ public enum PeerFrameKind
     ClusterJoined = 15,
 
     /// <summary>Asks the controller for the topic of consumer groups.</summary>
-    OffsetsTopicAsked = 16,
+    OffsetsTopicRequest = 16,
 
     /// <summary>The partition offsets that a group coordinator requested.</summary>
-    EndsTold = 17,
+    PartitionOffsetsResponse = 17,
 
     /// <summary>Asks the controller to record that a feature is in use.</summary>
-    FeatureAsked = 18,
+    FeatureRequest = 18,
 
     /// <summary>The response to a forwarded Kafka request.</summary>
-    DoorAnswered = 19,
+    ForwardedResponse = 19,
 
     /// <summary>A node's view of its cluster, sent in the handshake.</summary>
-    Card = 20,
+    HandshakeData = 20,
 
     /// <summary>The current member list.</summary>
-    Roster = 21,
+    MemberList = 21,
 
     /// <summary>A leader reports current assignments to the controller.</summary>
-    VotersTold = 22,
+    VotersReport = 22,
 
     /// <summary>Requests partition sizes and reassignment progress.</summary>
-    LoadsAsked = 23,
+    LoadsRequest = 23,
 
-    /// <summary>The response to <see cref="LoadsAsked"/>.</summary>
-    LoadsTold = 24,
+    /// <summary>The response to <see cref="LoadsRequest"/>.</summary>
+    LoadsResponse = 24,
 
     /// <summary>After a majority of nodes is lost, a survivor reports its replicas' log positions and voter sets.</summary>
     RecoveryReport = 25,

@@ -3,25 +3,25 @@ using System.Buffers;
 namespace LogBroker.Protocol;
 
 /// <summary>A <c>Heartbeat</c> between nodes; fields as in peer.proto. Nothing is checked but that it parses.</summary>
-/// <remarks>EchoBoot and EchoSequence echo the receiver's last heartbeat. "Led" means the partitions that the sender leads.</remarks>
+/// <remarks>EchoBoot and EchoSequence echo the receiver's last heartbeat.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerHeartbeat(
-    long Sequence, Guid EchoBoot, long EchoSequence, ulong LedDigest, int LedCount, bool IsLeaving)
+    long Sequence, Guid EchoBoot, long EchoSequence, ulong LeadershipsDigest, int LeadershipsCount, bool IsLeaving)
 {
     /// <summary>The sender's data directory id.</summary>
     public Guid Disk { get; init; }
 
     /// <summary>The generation of that data directory.</summary>
-    public long DiskAge { get; init; }
+    public long DiskGeneration { get; init; }
 
     /// <summary>The receiver's data directory id, as known to the sender.</summary>
-    public Guid NotedDisk { get; init; }
+    public Guid EchoDisk { get; init; }
 
     /// <summary>The generation of the receiver's data directory, as stored by the sender.</summary>
-    public long NotedAge { get; init; }
+    public long EchoDiskGeneration { get; init; }
 
     /// <summary>True when the receiver's data directory is stale.</summary>
-    public bool IsOldCopy { get; init; }
+    public bool IsEchoDiskStale { get; init; }
 
     /// <summary>A digest over the replicas that are not in sync.</summary>
     public ulong LaggingDigest { get; init; }
@@ -49,14 +49,14 @@ public static class PeerHeartbeatCodec
     private const int SequenceField = 1;
     private const int EchoBootIdField = 2;
     private const int EchoSequenceField = 3;
-    private const int LedDigestField = 4;
-    private const int LedCountField = 5;
+    private const int LeadershipsDigestField = 4;
+    private const int LeadershipsCountField = 5;
     private const int LeavingField = 6;
     private const int DiskIdField = 7;
-    private const int DiskAgeField = 8;
-    private const int NotedDiskIdField = 9;
-    private const int NotedAgeField = 10;
-    private const int NotedOldCopyField = 11;
+    private const int DiskGenerationField = 8;
+    private const int EchoDiskIdField = 9;
+    private const int EchoDiskGenerationField = 10;
+    private const int EchoDiskStaleField = 11;
     private const int LaggingDigestField = 12;
     private const int ConditionField = 13;
     private const int ClockField = 14;
@@ -79,14 +79,14 @@ public static class PeerHeartbeatCodec
         writer.Field(SequenceField, heartbeat.Sequence);
         writer.Field(EchoBootIdField, heartbeat.EchoBoot);
         writer.Field(EchoSequenceField, heartbeat.EchoSequence);
-        writer.Field(LedDigestField, (long)heartbeat.LedDigest);
-        writer.Field(LedCountField, heartbeat.LedCount);
+        writer.Field(LeadershipsDigestField, (long)heartbeat.LeadershipsDigest);
+        writer.Field(LeadershipsCountField, heartbeat.LeadershipsCount);
         writer.Field(LeavingField, heartbeat.IsLeaving ? 1 : 0);
         writer.Field(DiskIdField, heartbeat.Disk);
-        writer.Field(DiskAgeField, heartbeat.DiskAge);
-        writer.Field(NotedDiskIdField, heartbeat.NotedDisk);
-        writer.Field(NotedAgeField, heartbeat.NotedAge);
-        writer.Field(NotedOldCopyField, heartbeat.IsOldCopy ? 1 : 0);
+        writer.Field(DiskGenerationField, heartbeat.DiskGeneration);
+        writer.Field(EchoDiskIdField, heartbeat.EchoDisk);
+        writer.Field(EchoDiskGenerationField, heartbeat.EchoDiskGeneration);
+        writer.Field(EchoDiskStaleField, heartbeat.IsEchoDiskStale ? 1 : 0);
         writer.Field(LaggingDigestField, (long)heartbeat.LaggingDigest);
         writer.Field(ConditionField, heartbeat.Condition);
         writer.Field(ClockField, heartbeat.ClockMs);
@@ -125,14 +125,14 @@ public static class PeerHeartbeatCodec
                 SequenceField << 3 => reader.TryReadInt64(out sequence),
                 (EchoBootIdField << 3) | WireFormat.LengthDelimited => reader.TryReadId(out echoBoot),
                 EchoSequenceField << 3 => reader.TryReadInt64(out echoSequence),
-                LedDigestField << 3 => reader.TryReadVarint(out ledDigest),
-                LedCountField << 3 => reader.TryReadInt32(out ledCount),
+                LeadershipsDigestField << 3 => reader.TryReadVarint(out ledDigest),
+                LeadershipsCountField << 3 => reader.TryReadInt32(out ledCount),
                 LeavingField << 3 => reader.TryReadBool(out isLeaving),
                 (DiskIdField << 3) | WireFormat.LengthDelimited => reader.TryReadId(out directoryId),
-                DiskAgeField << 3 => reader.TryReadInt64(out directoryGeneration),
-                (NotedDiskIdField << 3) | WireFormat.LengthDelimited => reader.TryReadId(out receiverDirectoryId),
-                NotedAgeField << 3 => reader.TryReadInt64(out receiverGeneration),
-                NotedOldCopyField << 3 => reader.TryReadBool(out isReceiverStale),
+                DiskGenerationField << 3 => reader.TryReadInt64(out directoryGeneration),
+                (EchoDiskIdField << 3) | WireFormat.LengthDelimited => reader.TryReadId(out receiverDirectoryId),
+                EchoDiskGenerationField << 3 => reader.TryReadInt64(out receiverGeneration),
+                EchoDiskStaleField << 3 => reader.TryReadBool(out isReceiverStale),
                 LaggingDigestField << 3 => reader.TryReadVarint(out laggingDigest),
                 ConditionField << 3 => reader.TryReadInt32(out condition),
                 ClockField << 3 => reader.TryReadInt64(out clockMs),
@@ -146,10 +146,10 @@ public static class PeerHeartbeatCodec
         heartbeat = new PeerHeartbeat(sequence, echoBoot, echoSequence, ledDigest, ledCount, isLeaving)
         {
             Disk = directoryId,
-            DiskAge = directoryGeneration,
-            NotedDisk = receiverDirectoryId,
-            NotedAge = receiverGeneration,
-            IsOldCopy = isReceiverStale,
+            DiskGeneration = directoryGeneration,
+            EchoDisk = receiverDirectoryId,
+            EchoDiskGeneration = receiverGeneration,
+            IsEchoDiskStale = isReceiverStale,
             LaggingDigest = laggingDigest,
             Condition = condition,
             ClockMs = clockMs,
@@ -164,14 +164,14 @@ public static class PeerHeartbeatCodec
         WireFormat.FieldSize(heartbeat.Sequence)
         + PeerIds.Size(heartbeat.EchoBoot)
         + WireFormat.FieldSize(heartbeat.EchoSequence)
-        + WireFormat.FieldSize(heartbeat.LedDigest)
-        + WireFormat.FieldSize(heartbeat.LedCount)
+        + WireFormat.FieldSize(heartbeat.LeadershipsDigest)
+        + WireFormat.FieldSize(heartbeat.LeadershipsCount)
         + (heartbeat.IsLeaving ? FlagBytes : 0)
         + PeerIds.Size(heartbeat.Disk)
-        + WireFormat.FieldSize(heartbeat.DiskAge)
-        + PeerIds.Size(heartbeat.NotedDisk)
-        + WireFormat.FieldSize(heartbeat.NotedAge)
-        + (heartbeat.IsOldCopy ? FlagBytes : 0)
+        + WireFormat.FieldSize(heartbeat.DiskGeneration)
+        + PeerIds.Size(heartbeat.EchoDisk)
+        + WireFormat.FieldSize(heartbeat.EchoDiskGeneration)
+        + (heartbeat.IsEchoDiskStale ? FlagBytes : 0)
         + WireFormat.FieldSize(heartbeat.LaggingDigest)
         + WireFormat.FieldSize(heartbeat.Condition)
         + WireFormat.FieldSize(heartbeat.ClockMs)

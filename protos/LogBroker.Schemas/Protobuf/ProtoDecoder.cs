@@ -96,23 +96,23 @@ internal ref struct ProtoDecoder
             return "the record holds too many messages for its size";
         }
 
-        int lists = Take(type.Fields.Length + type.OneofCount);
+        int voterSets = Take(type.Fields.Length + type.OneofCount);
         for (; occurrence != None; occurrence = isMerged ? _slots[occurrence].Next : None)
         {
-            if (Split(type, lists, _slots[occurrence].Start, _slots[occurrence].End, ref json) is { } malformed)
+            if (Split(type, voterSets, _slots[occurrence].Start, _slots[occurrence].End, ref json) is { } malformed)
             {
                 return malformed;
             }
         }
 
-        string? failure = type.IsMapEntry && !isMerged && depth > 1 ? Entry(type, lists, depth, ref json)
-            : type.Form == ProtoForm.Object ? Fields(type, lists, depth, ref json)
-            : WellKnown(type, lists, depth, ref json);
-        _used = lists;
+        string? failure = type.IsMapEntry && !isMerged && depth > 1 ? Entry(type, voterSets, depth, ref json)
+            : type.Form == ProtoForm.Object ? Fields(type, voterSets, depth, ref json)
+            : WellKnown(type, voterSets, depth, ref json);
+        _used = voterSets;
         return failure;
     }
 
-    private string? Split(ProtoMessage type, int lists, int at, int end, ref JsonOutput json)
+    private string? Split(ProtoMessage type, int voterSets, int at, int end, ref JsonOutput json)
     {
         while (at < end)
         {
@@ -135,11 +135,11 @@ internal ref struct ProtoDecoder
                 return json.FailIn(field.Name, "a field has another wire type than its schema gives it");
             }
 
-            int list = lists + index;
+            int list = voterSets + index;
             if (field.Oneof >= 0)
             {
                 // The last member of a oneof clears the others.
-                ref int chosen = ref _slots[lists + type.Fields.Length + field.Oneof].Next;
+                ref int chosen = ref _slots[voterSets + type.Fields.Length + field.Oneof].Next;
                 if (chosen != None && chosen != list)
                 {
                     _slots[chosen] = default;
@@ -162,13 +162,13 @@ internal ref struct ProtoDecoder
         return null;
     }
 
-    private string? Fields(ProtoMessage type, int lists, int depth, ref JsonOutput json)
+    private string? Fields(ProtoMessage type, int voterSets, int depth, ref JsonOutput json)
     {
         json.Write('{');
         for (int i = 0; i < type.Fields.Length; i++)
         {
             ProtoField field = type.Fields[i];
-            int first = _slots[lists + i].Next;
+            int first = _slots[voterSets + i].Next;
             if (first == None && field.IsRequired && json.IsCheck)
             {
                 // Such a record can be shown, but generated code refuses it.
@@ -191,14 +191,14 @@ internal ref struct ProtoDecoder
         return null;
     }
 
-    private string? Entry(ProtoMessage type, int lists, int depth, ref JsonOutput json)
+    private string? Entry(ProtoMessage type, int voterSets, int depth, ref JsonOutput json)
     {
         ReadOnlySpan<byte> quote = type.Fields[0].IsNumber ? "\""u8 : [];
         json.Write(quote);
-        string? failure = Field(type.Fields[0], _slots[lists].Next, depth, ref json);
+        string? failure = Field(type.Fields[0], _slots[voterSets].Next, depth, ref json);
         json.Write(quote);
         json.Write(':');
-        return failure ?? Field(type.Fields[1], _slots[lists + 1].Next, depth - 1, ref json);
+        return failure ?? Field(type.Fields[1], _slots[voterSets + 1].Next, depth - 1, ref json);
     }
 
     private string? Field(ProtoField field, int first, int depth, ref JsonOutput json)
@@ -267,21 +267,21 @@ internal ref struct ProtoDecoder
         return null;
     }
 
-    private string? WellKnown(ProtoMessage type, int lists, int depth, ref JsonOutput json)
+    private string? WellKnown(ProtoMessage type, int voterSets, int depth, ref JsonOutput json)
     {
-        int first = _slots[lists].Next;
+        int first = _slots[voterSets].Next;
         switch (type.Form)
         {
             case ProtoForm.Wrapper:
                 return Field(type.Fields[0], first, depth, ref json);
             case ProtoForm.Decimal:
-                return DecimalText.Write(Bytes(first), (int)Bits(_slots[lists + 2].Next, WireType.Varint), ref json);
+                return DecimalText.Write(Bytes(first), (int)Bits(_slots[voterSets + 2].Next, WireType.Varint), ref json);
             case ProtoForm.Value:
                 for (int i = 0; i < type.Fields.Length; i++)
                 {
-                    if (_slots[lists + i].Next != None)
+                    if (_slots[voterSets + i].Next != None)
                     {
-                        return Field(type.Fields[i], _slots[lists + i].Next, depth, ref json);
+                        return Field(type.Fields[i], _slots[voterSets + i].Next, depth, ref json);
                     }
                 }
 
@@ -289,8 +289,8 @@ internal ref struct ProtoDecoder
                 return null;
             default:
                 long seconds = (long)Bits(first, WireType.Varint);
-                int nanos = (int)Bits(_slots[lists + 1].Next, WireType.Varint);
-                return ProtoTimes.TryWrite(type.Form, seconds, nanos, ref json) ? null : Fields(type, lists, depth, ref json);
+                int nanos = (int)Bits(_slots[voterSets + 1].Next, WireType.Varint);
+                return ProtoTimes.TryWrite(type.Form, seconds, nanos, ref json) ? null : Fields(type, voterSets, depth, ref json);
         }
     }
 

@@ -77,7 +77,7 @@ public static class InjectedBugs
     };
 
     /// <summary>S9, S10: removes all epoch markers at the truncation point, or keeps them all.</summary>
-    public static LogPosition Cut(LogPosition cut, IReadOnlyList<EpochRow> markers) => _present switch
+    public static LogPosition Cut(LogPosition cut, IReadOnlyList<EpochMarker> markers) => _present switch
     {
         9 => cut with { Epoch = markers.Last(r => r.Start < cut.Offset || r == markers[0]).Epoch },
         10 => cut with { Epoch = markers.Last(r => r.Start <= cut.Offset).Epoch },
@@ -85,11 +85,11 @@ public static class InjectedBugs
     };
 
     /// <summary>S17, S18: a reset keeps the old epoch markers, or takes the offset without a marker.</summary>
-    public static void Reset(EpochTable table, IReadOnlyList<EpochRow> old, LogPosition start)
+    public static void Reset(EpochTable table, IReadOnlyList<EpochMarker> old, LogPosition start)
     {
         if (_present is 17 or 18)
         {
-            table.Reset(new EpochRow(_present == 17 ? old[^1].Epoch : Epoch.None, start.Offset));
+            table.Reset(new EpochMarker(_present == 17 ? old[^1].Epoch : Epoch.None, start.Offset));
         }
     }
 }

@@ -185,7 +185,7 @@ public sealed class LagTests
     public void ALeaderWhosePartitionListIsLostDoesNotCountAsHavingReported()
     {
         DirectoryId directory = _follower.Broker!.Self.Directory;
-        Network.Withholds = m => m is LedPartitions || (m is PartitionMessage { Message: FetchRequest } p && p.Directory == directory);
+        Network.Withholds = m => m is LeadershipsReport || (m is PartitionMessage { Message: FetchRequest } p && p.Directory == directory);
         _script.Send(Orders, _script.Batch(1), _leader.Id);
         _script.Run(2_500);
         Assert.DoesNotContain(_leader.Id, AwaitReportsAt(_third));

@@ -36,7 +36,7 @@ internal sealed class MoveScript
 
     public static string VotersOf(SimPartition partition)
     {
-        VoterLists sets = partition.Voters.InForce;
+        VoterSets sets = partition.Voters.InForce;
         return (sets with { Voters = [.. sets.Voters.OrderBy(n => n.Value)], Next = [.. sets.Next.OrderBy(n => n.Value)] }).ToString();
     }
 

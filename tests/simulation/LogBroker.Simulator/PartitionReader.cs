@@ -93,7 +93,7 @@ internal sealed class PartitionReader(Clients clients, TopicPartition partition,
         while (!rest.IsEmpty)
         {
             BatchFault fault = RecordBatch.TryParse(rest, Limits.BatchBytesMax, out RecordBatch batch);
-            bool isDue = fault == BatchFault.None && !batch.IsEpochRow && batch.BaseOffset <= next && batch.NextOffset > next;
+            bool isDue = fault == BatchFault.None && !batch.IsEpochMarker && batch.BaseOffset <= next && batch.NextOffset > next;
             if (!isDue)
             {
                 throw new SimViolation("ReadersSeeAll", $"{partition}: node {from} sent {fault} {batch.BaseOffset} where {next} is due");

@@ -31,21 +31,21 @@ public sealed class FrameTests
     [Fact]
     public void Partition_offsets_are_requested_in_a_frame_that_older_nodes_support()
     {
-        var request = new PartitionEndsQuery(1, [new LagPosition(PeerSamples.Partition, Offset.None)]);
+        var request = new PartitionOffsetsQuery(1, [new LagPosition(PeerSamples.Partition, Offset.None)]);
         byte[] bytes = Write(PeerFrame.Of(request));
         Assert.True(PeerFrameCodec.TryOpen(new ReadOnlySequence<byte>(bytes), out var kind, out _));
-        Assert.Equal(PeerFrameKind.LedAsked, kind);
-        Assert.True(kind < PeerFrameKind.OffsetsTopicAsked);
+        Assert.Equal(PeerFrameKind.LeadershipsRequest, kind);
+        Assert.True(kind < PeerFrameKind.OffsetsTopicRequest);
     }
 
     /// <summary>Clients choose the times inside compressed batches: one before 1970 broke the link at each scrape of metrics.</summary>
     [Fact]
     public void A_time_before_1970_breaks_no_link()
     {
-        var report = new PartitionEndsReport(5, [new PartitionEnd(new Offset(3), new Offset(9), -5)]);
+        var report = new PartitionOffsetsReport(5, [new PartitionOffsets(new Offset(3), new Offset(9), -5)]);
         byte[] bytes = Write(PeerFrame.Of(report));
-        var read = Assert.IsType<PartitionEndsReport>(Marshaller.Deserialize(new ReadOnlySequence<byte>(bytes)).Message);
-        Assert.Equal(0, Assert.Single(read.Ends).FirstMs);
+        var read = Assert.IsType<PartitionOffsetsReport>(Marshaller.Deserialize(new ReadOnlySequence<byte>(bytes)).Message);
+        Assert.Equal(0, Assert.Single(read.Offsets).FirstMs);
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class FrameTests
         foreach (var response in PeerSamples.Responses.OfType<PartitionMessage>().Where(a => a.Message is FetchResult))
         {
             byte[] bytes = Write(PeerFrame.Of(response with { Entries = FakeSlice.Random(300) }));
-            if (((FetchResult)response.Message).Outcome is FetchOutcome.Items or FetchOutcome.Reset)
+            if (((FetchResult)response.Message).Outcome is FetchOutcome.Entries or FetchOutcome.Reset)
             {
                 var read = Marshaller.Deserialize(new ReadOnlySequence<byte>(bytes));
                 var message = (PartitionMessage)read.Message!;

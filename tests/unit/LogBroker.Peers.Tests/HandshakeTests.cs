@@ -132,7 +132,7 @@ public sealed class HandshakeTests : IAsyncLifetime
     [Fact]
     public async Task Input44_frames_without_a_hello_are_not_delivered()
     {
-        foreach (var message in (PeerMessage[])[PeerSamples.Vote, PeerSamples.Fetch, new LedPartitionsQuery()])
+        foreach (var message in (PeerMessage[])[PeerSamples.Vote, PeerSamples.Fetch, new LeadershipsQuery()])
         {
             await using var raw = new RawPeer(Node, node: 2);
             await raw.SendAsync(message);

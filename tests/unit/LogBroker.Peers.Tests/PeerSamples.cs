@@ -18,7 +18,7 @@ internal static class PeerSamples
 
     public static ClusterMembers MemberList { get; } = new(
         new ClusterId(Guid.NewGuid()),
-        [new FormedVoter(new NodeId(1), Directory), new FormedVoter(new NodeId(3), Directory)],
+        [new BootstrapVoter(new NodeId(1), Directory), new BootstrapVoter(new NodeId(3), Directory)],
         [new ClusterNode(new NodeId(1), "one:7071"), new ClusterNode(new NodeId(2), "[::1]:7071")],
         [new RemovedDirectory(new NodeId(3), Directory), new RemovedDirectory(new NodeId(9), default)],
         812)
@@ -57,25 +57,29 @@ internal static class PeerSamples
             IsWaitingToStop = true,
         },
         new Heartbeat(1, default, 0, 0, 0, false),
-        new LedPartitions(
-            [new LedPartition(Partition, Seven) { Lagging = Ids(1, 70) }, new LedPartition(Partition with { Index = 0 }, new Epoch(1))]),
-        new LedPartitions([]),
-        new LedPartitionsQuery(),
+        new LeadershipsReport(
+            [
+                new PartitionLeadership(Partition, Seven) { Lagging = Ids(1, 70) },
+                new PartitionLeadership(Partition with { Index = 0 }, new Epoch(1)),
+            ]),
+        new LeadershipsReport([]),
+        new LeadershipsQuery(),
         new BootstrapQuery(),
         new OffsetsTopicRequest(),
         new FeatureRequest(ClusterFeature.Transactions),
-        new PartitionEndsQuery(5, [new LagPosition(Partition, new Offset(7)), new LagPosition(Partition with { Index = 0 }, Offset.None)]),
-        new PartitionEndsReport(
+        new PartitionOffsetsQuery(
+            5, [new LagPosition(Partition, new Offset(7)), new LagPosition(Partition with { Index = 0 }, Offset.None)]),
+        new PartitionOffsetsReport(
             5,
             [
-                new PartitionEnd(new Offset(3), new Offset(9), 1_700_000_000_000) { Unstable = new(new Offset(9), new Offset(12)) },
-                PartitionEnd.Unknown,
+                new PartitionOffsets(new Offset(3), new Offset(9), 1_700_000_000_000) { Unstable = new(new Offset(9), new Offset(12)) },
+                PartitionOffsets.Unknown,
             ]),
         new ForwardedRequest(Guid.NewGuid(), new byte[] { 0, 19, 0, 7 }),
         new BootstrapReport(true, null),
         new BootstrapReport(false, new ClusterId(Guid.NewGuid())),
         new ClusterOffered(
-            new ClusterId(Guid.NewGuid()), [new FormedVoter(new NodeId(1), Directory), new FormedVoter(new NodeId(2), Directory)]),
+            new ClusterId(Guid.NewGuid()), [new BootstrapVoter(new NodeId(1), Directory), new BootstrapVoter(new NodeId(2), Directory)]),
         new NodeRegistration(new NodeRecord(new NodeId(2), Directory, "host:7070", "host:7071", "räck", "1.2")),
         new NodeRegistration(new NodeRecord(new NodeId(2), Directory, "host:7070", "host:7071", "", "1.2"))
         {
@@ -102,20 +106,20 @@ internal static class PeerSamples
         new ForwardedResponse(Guid.NewGuid(), ReadOnlyMemory<byte>.Empty),
         FetchResponse(null),
         Of(new FetchResult(Seven, FetchOutcome.Diverging, default, Directory, new LogPosition(Seven, new Offset(9)), 1, Offset.Zero,
-            new Offset(4), Readmit: true, new NodeId(2))),
+            new Offset(4), GrantsVotingRights: true, new NodeId(2))),
         Of(new FetchResult(Seven, FetchOutcome.Reset, default, Directory, new LogPosition(Seven, new Offset(9)), 1, Offset.Zero,
-            new Offset(4), Readmit: false, new NodeId(2))),
+            new Offset(4), GrantsVotingRights: false, new NodeId(2))),
         Of(new FetchResult(Seven, FetchOutcome.Reset, default, Directory, new LogPosition(Seven, new Offset(9)), 1, Offset.Zero,
-            new Offset(4), Readmit: false, new NodeId(2))
+            new Offset(4), GrantsVotingRights: false, new NodeId(2))
         {
-            TargetVoters = new VoterLists(Ids(1, 2, 3), Ids(4, 5, 6), 812),
+            TargetVoters = new VoterSets(Ids(1, 2, 3), Ids(4, 5, 6), 812),
         }),
         Of((FetchResult)FetchResponse(null).Message with { ConfirmedRepetition = 300 }),
         Of(new FetchResult(Seven, FetchOutcome.NotLeader, default, Directory, default, 0, Offset.Zero, Offset.Zero, false, NodeId.None)),
     ];
 
     public static PartitionMessage FetchResponse(LogSlice? entries) => Of(new FetchResult(
-        Seven, FetchOutcome.Items, new LogPosition(Seven, new Offset(300)), Directory, default, 12, new Offset(299), new Offset(4), false,
+        Seven, FetchOutcome.Entries, new LogPosition(Seven, new Offset(300)), Directory, default, 12, new Offset(299), new Offset(4), false,
         new NodeId(2))) with
     { Entries = entries };
 
@@ -124,19 +128,19 @@ internal static class PeerSamples
     {
         switch (expected)
         {
-            case LedPartitions led:
-                static (PartitionId, Epoch, string) Flat(LedPartition p) => (p.Partition, p.Epoch, string.Join(',', p.Lagging));
-                Assert.Equal(led.Partitions.Select(Flat), Assert.IsType<LedPartitions>(actual).Partitions.Select(Flat));
+            case LeadershipsReport led:
+                static (PartitionId, Epoch, string) Flat(PartitionLeadership p) => (p.Partition, p.Epoch, string.Join(',', p.Lagging));
+                Assert.Equal(led.Partitions.Select(Flat), Assert.IsType<LeadershipsReport>(actual).Partitions.Select(Flat));
                 break;
             case VotersReport report:
                 static string Text(ReportedVoters o) =>
-                    $"{o.Partition} {o.Settled.Epoch} {VoterLists.Of(o.Settled.Voters.Nodes)} {o.Settled.Voters.ReassignmentId}";
+                    $"{o.Partition} {o.Settled.Epoch} {VoterSets.Of(o.Settled.Voters.Nodes)} {o.Settled.Voters.ReassignmentId}";
                 Assert.Equal(report.Outcomes.Select(Text), Assert.IsType<VotersReport>(actual).Outcomes.Select(Text));
                 break;
             case MemberListUpdate { Members: var sent }:
                 ClusterMembers got = Assert.IsType<MemberListUpdate>(actual).Members;
-                Assert.Equal(sent, got with { FormedWith = sent.FormedWith, Members = sent.Members, Removed = sent.Removed });
-                Assert.Equal(sent.FormedWith, got.FormedWith);
+                Assert.Equal(sent, got with { BootstrapVoters = sent.BootstrapVoters, Members = sent.Members, Removed = sent.Removed });
+                Assert.Equal(sent.BootstrapVoters, got.BootstrapVoters);
                 Assert.Equal(sent.Members, got.Members);
                 Assert.Equal(sent.Removed, got.Removed);
                 break;
@@ -148,13 +152,13 @@ internal static class PeerSamples
                 Assert.IsType(expected.GetType(), actual);
                 Assert.Equivalent(expected, actual, strict: true);
                 break;
-            case PartitionEndsQuery request:
-                Assert.Equal(request.Round, Assert.IsType<PartitionEndsQuery>(actual).Round);
-                Assert.Equal(request.Positions, ((PartitionEndsQuery)actual).Positions);
+            case PartitionOffsetsQuery request:
+                Assert.Equal(request.Round, Assert.IsType<PartitionOffsetsQuery>(actual).Round);
+                Assert.Equal(request.Positions, ((PartitionOffsetsQuery)actual).Positions);
                 break;
-            case PartitionEndsReport report:
-                Assert.Equal(report.Round, Assert.IsType<PartitionEndsReport>(actual).Round);
-                Assert.Equal(report.Ends, ((PartitionEndsReport)actual).Ends);
+            case PartitionOffsetsReport report:
+                Assert.Equal(report.Round, Assert.IsType<PartitionOffsetsReport>(actual).Round);
+                Assert.Equal(report.Offsets, ((PartitionOffsetsReport)actual).Offsets);
                 break;
             case ForwardedRequest request:
                 Assert.Equal(request.Id, Assert.IsType<ForwardedRequest>(actual).Id);
@@ -166,7 +170,7 @@ internal static class PeerSamples
                 break;
             case ClusterOffered offered:
                 Assert.Equal(offered.Cluster, Assert.IsType<ClusterOffered>(actual).Cluster);
-                Assert.Equal(offered.FormedWith, ((ClusterOffered)actual).FormedWith);
+                Assert.Equal(offered.BootstrapVoters, ((ClusterOffered)actual).BootstrapVoters);
                 break;
             case PartitionMessage { Message: EndEpoch end } partition:
                 var other = Assert.IsType<EndEpoch>(Assert.IsType<PartitionMessage>(actual).Message);

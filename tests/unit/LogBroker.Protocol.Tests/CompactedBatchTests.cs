@@ -17,7 +17,7 @@ public sealed class CompactedBatchTests
         var batch = new RecordBatch(bytes);
         Assert.Equal(GoldenEmpty.Replace("CRC_____", $"{batch.Crc:X8}", StringComparison.Ordinal), Convert.ToHexString(bytes));
         Assert.Equal(BatchFault.None, batch.Check());
-        Assert.True(batch is { IsEmpty: true, IsCompacted: true, IsEpochRow: false });
+        Assert.True(batch is { IsEmpty: true, IsCompacted: true, IsEpochMarker: false });
         Assert.Equal((new Offset(5), new Offset(12)), (batch.BaseOffset, batch.NextOffset));
         Assert.Null(RecordReader.TryOpen(bytes, 1_000, out RecordReader reader));
         Assert.False(reader.MoveNext());

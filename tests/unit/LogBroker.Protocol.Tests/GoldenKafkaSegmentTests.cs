@@ -49,7 +49,7 @@ public sealed class GoldenKafkaSegmentTests
             Assert.Equal(Epoch.None, batch.LeaderEpoch);
             Assert.True(batch.ProducerId.IsSome);
             Assert.Equal(0, batch.ProducerEpoch);
-            Assert.False(batch.IsControl || batch.IsTransactional || batch.IsEpochRow);
+            Assert.False(batch.IsControl || batch.IsTransactional || batch.IsEpochMarker);
             expected = batch.NextOffset;
             codecs.Add(batch.Codec);
             types.Add(batch.TimestampType);

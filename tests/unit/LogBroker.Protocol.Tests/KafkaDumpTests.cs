@@ -55,8 +55,8 @@ public sealed class KafkaDumpTests
         byte[] appendTime = Batches.OfValues("v0", "v1");
         BatchHeader.StampAppendTime(appendTime, 1700000009999);
 
-        var row = new byte[EpochRow.Bytes];
-        new EpochRow(new Epoch(3), new Offset(1)).WriteTo(row);
+        var row = new byte[EpochMarker.Bytes];
+        new EpochMarker(new Epoch(3), new Offset(1)).WriteTo(row);
 
         var next = Offset.Zero;
         var segment = new List<byte>();

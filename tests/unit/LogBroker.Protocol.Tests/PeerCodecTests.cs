@@ -44,12 +44,12 @@ public sealed class PeerCodecTests
             partition, new DirectoryId(directory), new Epoch(epoch), appended, durable, new Offset(watermark), round, readmitted, wants,
             new Offset(start))
         {
-            MadeFor = madeFor,
-            IsPatient = patient,
+            ReassignmentId = madeFor,
+            AcceptsDeferredWatermark = patient,
             Repetition = repetition,
         };
 
-    private static readonly Gen<PeerFetchAnswer> FetchResponses =
+    private static readonly Gen<PeerFetchResponse> FetchResponses =
         from partition in Partitions
         from directory in Ids
         from epoch in Samples.Ints
@@ -66,12 +66,12 @@ public sealed class PeerCodecTests
         from lists in Samples.Bytes
         from confirmed in Samples.Longs
         from appendedBy in Samples.Longs
-        select new PeerFetchAnswer(
-            partition, new DirectoryId(directory), new Epoch(epoch), (Wire.FetchAnswer.Types.Outcome)outcome, echoed,
+        select new PeerFetchResponse(
+            partition, new DirectoryId(directory), new Epoch(epoch), (Wire.FetchResponse.Types.Outcome)outcome, echoed,
             new DirectoryId(requester), target, round, new Offset(watermark), new Offset(start), new NodeId(leader), readmit)
         {
             AppendedMs = appended,
-            TargetLists = lists,
+            TargetVoters = lists,
             ConfirmedRepetition = confirmed,
             AppendedByMs = appendedBy,
         };
@@ -93,10 +93,10 @@ public sealed class PeerCodecTests
         select new PeerHeartbeat(sequence, boot, echo, unchecked((ulong)digest), count, leaving)
         {
             Disk = disk,
-            DiskAge = age,
-            NotedDisk = noted,
-            NotedAge = notedAge,
-            IsOldCopy = old,
+            DiskGeneration = age,
+            EchoDisk = noted,
+            EchoDiskGeneration = notedAge,
+            IsEchoDiskStale = old,
             LaggingDigest = unchecked((ulong)lagging),
             ClockMs = lagging,
             AgreedClockMs = lagging / 2,
@@ -122,16 +122,17 @@ public sealed class PeerCodecTests
     public void Fetch_responses_are_written_and_read_as_the_generated_codec_does() =>
         Samples.Holds(FetchResponses.SelectMany(a => Samples.Bytes.Select(b => (Answer: a, Items: b))), sample =>
         {
-            (PeerFetchAnswer response, byte[] items) = sample;
+            (PeerFetchResponse response, byte[] items) = sample;
             bool isIntact = items.Length % 2 == 0;
             byte[] bytes = Written(response, items, isIntact);
-            return bytes.SequenceEqual(new Wire.PeerFrame { FetchAnswer = Generated(response, items, isIntact) }.ToByteArray())
+            return bytes.SequenceEqual(new Wire.PeerFrame { FetchResponse = Generated(response, items, isIntact) }.ToByteArray())
                 && PeerFrameCodec.TryOpen(Split(bytes), out PeerFrameKind kind, out ReadOnlySequence<byte> body)
-                && kind == PeerFrameKind.FetchAnswer
-                && PeerFetchAnswerCodec.TryParse(body, out PeerFetchAnswer read, out ReadOnlySequence<byte> readItems, out bool readIntact)
-                && read with { TargetLists = response.TargetLists } == response
-                && read.TargetLists.Span.SequenceEqual(response.TargetLists.Span)
-                && readItems.ToArray().SequenceEqual(items)
+                && kind == PeerFrameKind.FetchResponse
+                && PeerFetchResponseCodec.TryParse(
+                    body, out PeerFetchResponse read, out ReadOnlySequence<byte> readEntries, out bool readIntact)
+                && read with { TargetVoters = response.TargetVoters } == response
+                && read.TargetVoters.Span.SequenceEqual(response.TargetVoters.Span)
+                && readEntries.ToArray().SequenceEqual(items)
                 && readIntact == (isIntact && items.Length > 0);
         }).Check(Runs);
 
@@ -174,9 +175,9 @@ public sealed class PeerCodecTests
     [Fact]
     public void A_frame_has_exactly_one_known_member()
     {
-        byte[] one = new Wire.PeerFrame { LedAsked = new Wire.LedAsked() }.ToByteArray();
+        byte[] one = new Wire.PeerFrame { LeadershipsRequest = new Wire.LeadershipsRequest() }.ToByteArray();
         Assert.True(PeerFrameCodec.TryOpen(new ReadOnlySequence<byte>(one), out PeerFrameKind kind, out _));
-        Assert.Equal(PeerFrameKind.LedAsked, kind);
+        Assert.Equal(PeerFrameKind.LeadershipsRequest, kind);
         int unknown = (((int)Enum.GetValues<PeerFrameKind>().Max() + 1) << 3) | 2;
         byte[][] bad = [[], [.. one, .. one], [.. one, 0], [(byte)(unknown | 0x80), (byte)(unknown >> 7), 0], [8, 1], one[..1]];
         Assert.All(bad, bytes => Assert.False(PeerFrameCodec.TryOpen(new ReadOnlySequence<byte>(bytes), out _, out _)));
@@ -184,14 +185,14 @@ public sealed class PeerCodecTests
             Enum.GetValues<PeerFrameKind>().Select(k => (int)k), Enum.GetValues<Wire.PeerFrame.FrameOneofCase>().Select(k => (int)k));
     }
 
-    private static byte[] Written(in PeerFetchAnswer response, byte[] items, bool isIntact)
+    private static byte[] Written(in PeerFetchResponse response, byte[] items, bool isIntact)
     {
-        var bytes = new byte[PeerFetchAnswerCodec.SizeOf(response, items.Length)];
-        int headBytes = PeerFetchAnswerCodec.HeadBytes(response, items.Length);
-        PeerFetchAnswerCodec.WriteHead(response, items.Length, bytes.AsSpan(0, headBytes));
+        var bytes = new byte[PeerFetchResponseCodec.SizeOf(response, items.Length)];
+        int headBytes = PeerFetchResponseCodec.HeadBytes(response, items.Length);
+        PeerFetchResponseCodec.WriteHead(response, items.Length, bytes.AsSpan(0, headBytes));
         items.CopyTo(bytes, headBytes);
-        PeerFetchAnswerCodec.WriteTail(isIntact, bytes.AsSpan(headBytes + items.Length, PeerFetchAnswerCodec.TailBytes(items.Length)));
-        PeerFetchAnswerCodec.WriteLists(response, bytes.AsSpan(bytes.Length - PeerFetchAnswerCodec.ListsBytes(response)));
+        PeerFetchResponseCodec.WriteTail(isIntact, bytes.AsSpan(headBytes + items.Length, PeerFetchResponseCodec.TailBytes(items.Length)));
+        PeerFetchResponseCodec.WriteEnd(response, bytes.AsSpan(bytes.Length - PeerFetchResponseCodec.EndBytes(response)));
         return bytes;
     }
 
@@ -201,16 +202,16 @@ public sealed class PeerCodecTests
     private static bool Agrees(byte[] bytes)
     {
         bool isFetch = PeerFetchCodec.TryParse(Split(bytes), out PeerFetch fetch);
-        bool isResponse = PeerFetchAnswerCodec.TryParse(
-            Split(bytes), out PeerFetchAnswer response, out ReadOnlySequence<byte> items, out bool isIntact);
+        bool isResponse = PeerFetchResponseCodec.TryParse(
+            Split(bytes), out PeerFetchResponse response, out ReadOnlySequence<byte> items, out bool isIntact);
         bool isHeartbeat = PeerHeartbeatCodec.TryParse(Split(bytes), out PeerHeartbeat heartbeat);
         return Same(isFetch, Parsed(Wire.Fetch.Parser, bytes), f => Equals(Normal(f), Generated(fetch)))
-            && Same(isResponse, Parsed(Wire.FetchAnswer.Parser, bytes), a =>
+            && Same(isResponse, Parsed(Wire.FetchResponse.Parser, bytes), a =>
             {
-                Wire.FetchAnswer ours = Generated(response, items.ToArray(), isIntact);
-                ours.ClearItemsIntact();
-                bool isSameFlag = isIntact == a.ItemsIntact;
-                a.ClearItemsIntact();
+                Wire.FetchResponse ours = Generated(response, items.ToArray(), isIntact);
+                ours.ClearEntriesIntact();
+                bool isSameFlag = isIntact == a.EntriesIntact;
+                a.ClearEntriesIntact();
                 return isSameFlag && Equals(Normal(a), ours);
             })
             && Same(isHeartbeat, Parsed(Wire.Heartbeat.Parser, bytes), h => Equals(Normal(h), Generated(heartbeat)));
@@ -239,7 +240,7 @@ public sealed class PeerCodecTests
         return f;
     }
 
-    private static Wire.FetchAnswer Normal(Wire.FetchAnswer a)
+    private static Wire.FetchResponse Normal(Wire.FetchResponse a)
     {
         a.TopicId = Normal(a.TopicId);
         a.DirectoryId = Normal(a.DirectoryId);
@@ -251,7 +252,7 @@ public sealed class PeerCodecTests
     {
         h.EchoBootId = Normal(h.EchoBootId);
         h.DiskId = Normal(h.DiskId);
-        h.NotedDiskId = Normal(h.NotedDiskId);
+        h.EchoDiskId = Normal(h.EchoDiskId);
         return h;
     }
 
@@ -269,18 +270,18 @@ public sealed class PeerCodecTests
         DurableEpoch = f.Durable.Epoch.Value,
         DurableOffset = f.Durable.Offset.Value,
         HighWatermark = f.HighWatermark.Value,
-        SeenRound = f.SeenRound,
-        Readmitted = f.IsReadmitted,
-        WantsItems = f.WantsItems,
+        SeenLeadershipCheck = f.SeenLeadershipCheck,
+        HasVotingRights = f.HasVotingRights,
+        WantsEntries = f.WantsEntries,
         LogStart = f.LogStart.Value,
-        MadeFor = unchecked(f.MadeFor + 1),
-        Patient = f.IsPatient,
+        ReassignmentId = unchecked(f.ReassignmentId + 1),
+        AcceptsDeferredWatermark = f.AcceptsDeferredWatermark,
         Repetition = f.Repetition,
     };
 
-    private static Wire.FetchAnswer Generated(PeerFetchAnswer a, byte[] items, bool isIntact)
+    private static Wire.FetchResponse Generated(PeerFetchResponse a, byte[] items, bool isIntact)
     {
-        var response = new Wire.FetchAnswer
+        var response = new Wire.FetchResponse
         {
             TopicId = Bytes(a.Partition.Topic.Value),
             Partition = a.Partition.Index,
@@ -292,20 +293,20 @@ public sealed class PeerCodecTests
             RequesterDirectoryId = Bytes(a.RequesterDirectory.Value),
             TargetEpoch = a.Target.Epoch.Value,
             TargetOffset = a.Target.Offset.Value,
-            Round = a.Round,
+            LeadershipCheck = a.LeadershipCheck,
             HighWatermark = a.HighWatermark.Value,
             LogStart = a.LogStart.Value,
             Leader = a.Leader.Value,
             AppendedMs = a.AppendedMs,
-            Readmit = a.Readmit,
-            Items = ByteString.CopyFrom(items),
-            TargetLists = ByteString.CopyFrom(a.TargetLists.Span),
+            GrantsVotingRights = a.GrantsVotingRights,
+            Entries = ByteString.CopyFrom(items),
+            TargetVoters = ByteString.CopyFrom(a.TargetVoters.Span),
             ConfirmedRepetition = a.ConfirmedRepetition,
             AppendedByMs = a.AppendedByMs,
         };
         if (items.Length > 0)
         {
-            response.ItemsIntact = isIntact;
+            response.EntriesIntact = isIntact;
         }
 
         return response;
@@ -316,14 +317,14 @@ public sealed class PeerCodecTests
         Sequence = h.Sequence,
         EchoBootId = Bytes(h.EchoBoot),
         EchoSequence = h.EchoSequence,
-        LedDigest = h.LedDigest,
-        LedCount = h.LedCount,
+        LeadershipsDigest = h.LeadershipsDigest,
+        LeadershipsCount = h.LeadershipsCount,
         Leaving = h.IsLeaving,
         DiskId = Bytes(h.Disk),
-        DiskAge = h.DiskAge,
-        NotedDiskId = Bytes(h.NotedDisk),
-        NotedAge = h.NotedAge,
-        NotedOldCopy = h.IsOldCopy,
+        DiskGeneration = h.DiskGeneration,
+        EchoDiskId = Bytes(h.EchoDisk),
+        EchoDiskGeneration = h.EchoDiskGeneration,
+        EchoDiskStale = h.IsEchoDiskStale,
         LaggingDigest = h.LaggingDigest,
         ClockMs = h.ClockMs,
         AgreedClockMs = h.AgreedClockMs,

@@ -139,7 +139,7 @@ public sealed class RecordPropertyTests
             BrokerError? readError = Batches.ReadAll(bytes, []);
             bool isReadable = readError is null || facts.Codec != CompressionCodec.None; // the reader validates the contents
             Assert.True(error is not null || isReadable, $"accepted but not readable: {readError}");
-            EpochRow.TryRead(bytes, out _);
+            EpochMarker.TryRead(bytes, out _);
             if (RecordBatch.TryParse(bytes, Limits.BatchBytesMax, out RecordBatch batch) == BatchFault.None
                 && batch.Check() == BatchFault.None && batch.Codec == CompressionCodec.None)
             {

@@ -185,9 +185,9 @@ public sealed class AdmissionTests
     };
 
     private static FetchResult Result(Epoch epoch) => new(
-        epoch, FetchOutcome.Items, default, Replica.DirectoryOf(A, 1), default, 0, default, default, false, B);
+        epoch, FetchOutcome.Entries, default, Replica.DirectoryOf(A, 1), default, 0, default, default, false, B);
 
     private static RaftCore Core(NodeId self, ulong seed = 1) => new(
         new RaftConfig(self, Replica.DirectoryOf(self, 1), [A, B, C], true) { Seed = seed },
-        new RecoveredReplica(null, [new EpochRow(Epoch.None, default)], default, default, default));
+        new RecoveredReplica(null, [new EpochMarker(Epoch.None, default)], default, default, default));
 }

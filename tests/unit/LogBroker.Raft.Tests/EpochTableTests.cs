@@ -64,8 +64,8 @@ public sealed class EpochTableTests
                 new(new Epoch(2), new Offset(5)),
                 new(new Epoch(4), new Offset(9)),
             ]);
-        table.DropBefore(new EpochRow(new Epoch(2), new Offset(7)));
-        Assert.Equal([new(new Epoch(2), new Offset(7)), new EpochRow(new Epoch(4), new Offset(9))], table.Markers);
+        table.DropBefore(new EpochMarker(new Epoch(2), new Offset(7)));
+        Assert.Equal([new(new Epoch(2), new Offset(7)), new EpochMarker(new Epoch(4), new Offset(9))], table.Markers);
         Assert.Equal(new Epoch(2), table.EpochOf(new Offset(8)));
         Assert.Throws<InvariantViolationException>(() => table.EpochOf(new Offset(6)));
     }
@@ -74,16 +74,17 @@ public sealed class EpochTableTests
     public void EpochMarkersOutOfOrderAreABug()
     {
         var table = new EpochTable([new(new Epoch(2), new Offset(5))]);
-        Assert.Throws<InvariantViolationException>(() => table.Append(new EpochRow(new Epoch(2), new Offset(6))));
-        Assert.Throws<InvariantViolationException>(() => table.Append(new EpochRow(new Epoch(3), new Offset(4))));
-        table.Append(new EpochRow(new Epoch(3), new Offset(5)));
+        Assert.Throws<InvariantViolationException>(() => table.Append(new EpochMarker(new Epoch(2), new Offset(6))));
+        Assert.Throws<InvariantViolationException>(() => table.Append(new EpochMarker(new Epoch(3), new Offset(4))));
+        table.Append(new EpochMarker(new Epoch(3), new Offset(5)));
         Assert.Equal(new Epoch(3), table.LastEpoch);
     }
 
     private static EpochTable Table(IEnumerable<LogEntry> log)
     {
-        IEnumerable<EpochRow> markers = log.Where(i => i.IsMarker).Select(i => new EpochRow(new Epoch(i.Epoch), new Offset(i.Offset)));
-        return new EpochTable([new EpochRow(Epoch.None, Offset.Zero), .. markers]);
+        IEnumerable<EpochMarker> markers =
+            log.Where(i => i.IsMarker).Select(i => new EpochMarker(new Epoch(i.Epoch), new Offset(i.Offset)));
+        return new EpochTable([new EpochMarker(Epoch.None, Offset.Zero), .. markers]);
     }
 
     /// <summary>All logs of up to three epochs out of 1 to 3 with 0 to 2 records each.</summary>

@@ -92,5 +92,6 @@ public sealed class KnownBugTests
 
     private static RaftCore Core(NodeId self, Epoch epoch = default) => new(
         new RaftConfig(self, Replica.DirectoryOf(self, 1), [A, B, C], true),
-        new RecoveredReplica(new HardState(epoch, NodeId.None, default), [new EpochRow(Epoch.None, default)], default, default, default));
+        new RecoveredReplica(
+            new HardState(epoch, NodeId.None, default), [new EpochMarker(Epoch.None, default)], default, default, default));
 }

@@ -12,8 +12,8 @@ public sealed class LogStartTests
     [Theory]
     [InlineData(0, FetchOutcome.Reset)]
     [InlineData(3, FetchOutcome.Reset)]
-    [InlineData(4, FetchOutcome.Items)]
-    [InlineData(10, FetchOutcome.Items)]
+    [InlineData(4, FetchOutcome.Entries)]
+    [InlineData(10, FetchOutcome.Entries)]
     public void R15_AResetGoesToTheBaseOfTheBatch(int position, FetchOutcome outcome)
     {
         World world = World.Of(new Epoch(1), "1 1 1 1 1 1 1 1 1 1", "1 1 1 1 1 1 1 1 1 1", "");
@@ -25,7 +25,7 @@ public sealed class LogStartTests
         verbs.Do(["report", "B", "A"]);
         RaftCore core = world["A"].Core;
         Assert.Equal(new Offset(10), core.HighWatermark);
-        var begin = new EpochRow(new Epoch(1), new Offset(4));
+        var begin = new EpochMarker(new Epoch(1), new Offset(4));
         core.LogStartAdvanced(core.LogStartFor(new Offset(7)), begin, batchStart: new Offset(4));
         core.TakeReady();
 
@@ -114,8 +114,8 @@ public sealed class LogStartTests
             NodeId b = world["B"].Id;
             var recovered = new RecoveredReplica(
                 new HardState(new Epoch(1), NodeId.None, default),
-                [new EpochRow(new Epoch(1), new Offset(2))], new Offset(2), new Offset(5), new Offset(4));
-            RaftConfig config = world.Config(world["A"].Id, world["A"].Directory, isReadmitted: true);
+                [new EpochMarker(new Epoch(1), new Offset(2))], new Offset(2), new Offset(5), new Offset(4));
+            RaftConfig config = world.Config(world["A"].Id, world["A"].Directory, hasVotingRights: true);
             var core = new RaftCore(config, recovered);
             core.CommitBeforeFsync(commitsBeforeFsync);
             core.OnLeaderClaim(b, new Epoch(2));

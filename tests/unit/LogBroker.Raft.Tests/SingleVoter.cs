@@ -11,7 +11,7 @@ internal sealed class SingleVoter
     public static readonly NodeId Node = new(1);
     public static readonly DirectoryId Directory = new(new Guid("00000000-0000-0000-0000-00000000d15c"));
 
-    private readonly List<EpochRow> _markers = [];
+    private readonly List<EpochMarker> _markers = [];
     private HardState? _stored;
     private LogPosition _flushed;
 
@@ -23,7 +23,7 @@ internal sealed class SingleVoter
 
     public List<Epoch> Led { get; } = [];
 
-    public IReadOnlyList<EpochRow> Markers => _markers;
+    public IReadOnlyList<EpochMarker> Markers => _markers;
 
     public static RaftConfig Config { get; } = new(Node, Directory, [Node], HasVotingRights: true);
 
@@ -92,5 +92,5 @@ internal sealed class SingleVoter
 
     private RaftCore Start(Offset end = default) => new(
         Config,
-        new RecoveredReplica(_stored, [new EpochRow(Epoch.None, Offset.Zero), .. _markers], Offset.Zero, end, HighWatermarkCheckpoint));
+        new RecoveredReplica(_stored, [new EpochMarker(Epoch.None, Offset.Zero), .. _markers], Offset.Zero, end, HighWatermarkCheckpoint));
 }

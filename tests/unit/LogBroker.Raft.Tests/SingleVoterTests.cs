@@ -19,7 +19,7 @@ public sealed class SingleVoterTests
         Assert.True(voter.Core.TakeReady().IsEmpty);
 
         voter.Core.HardStatePersisted(first.Persist!.Value);
-        Assert.Equal(new EpochRow(new Epoch(1), Offset.Zero), voter.Core.TakeReady().AppendMarker);
+        Assert.Equal(new EpochMarker(new Epoch(1), Offset.Zero), voter.Core.TakeReady().AppendMarker);
     }
 
     [Fact]
@@ -157,7 +157,7 @@ public sealed class SingleVoterTests
     {
         var recovered = new RecoveredReplica(
             new HardState(new Epoch(1), NodeId.None, default),
-            [new EpochRow(Epoch.None, Offset.Zero), new EpochRow(new Epoch(2), Offset.Zero)],
+            [new EpochMarker(Epoch.None, Offset.Zero), new EpochMarker(new Epoch(2), Offset.Zero)],
             Offset.Zero,
             Offset.Zero,
             Offset.Zero);
@@ -175,7 +175,7 @@ public sealed class SingleVoterTests
         voter.Append(5);
         Assert.Equal(new LogPosition(new Epoch(1), new Offset(5)), voter.Core.LogStartFor(new Offset(9)));
         Assert.Equal(new LogPosition(new Epoch(1), new Offset(2)), voter.Core.LogStartFor(new Offset(2)));
-        voter.Core.LogStartAdvanced(new LogPosition(new Epoch(1), new Offset(3)), new EpochRow(Epoch.None, Offset.Zero));
+        voter.Core.LogStartAdvanced(new LogPosition(new Epoch(1), new Offset(3)), new EpochMarker(Epoch.None, Offset.Zero));
         Assert.Equal(new Offset(3), voter.Core.LogStartFor(new Offset(1)).Offset);
     }
 
@@ -183,7 +183,7 @@ public sealed class SingleVoterTests
     public void R26_TheEpochOfALogStartIsThatOfTheRecordBeforeIt()
     {
         var table = new EpochTable(
-            [new EpochRow(Epoch.None, Offset.Zero), new EpochRow(new Epoch(1), Offset.Zero), new EpochRow(new Epoch(2), new Offset(1))]);
+            [new(Epoch.None, Offset.Zero), new(new Epoch(1), Offset.Zero), new(new Epoch(2), new Offset(1))]);
         Assert.Equal(new LogPosition(new Epoch(1), new Offset(1)), table.StartPosition(new Offset(1)));
         Assert.Equal(new LogPosition(new Epoch(2), new Offset(2)), table.StartPosition(new Offset(2)));
         Assert.Equal(LogPosition.Zero, table.StartPosition(Offset.Zero));
@@ -222,7 +222,7 @@ public sealed class SingleVoterTests
     [Fact]
     public void AnUnreadmittedOrForeignReplicaNeverCampaigns()
     {
-        var recovered = new RecoveredReplica(null, [new EpochRow(Epoch.None, Offset.Zero)], default, default, default);
+        var recovered = new RecoveredReplica(null, [new EpochMarker(Epoch.None, Offset.Zero)], default, default, default);
         var wiped = new RaftCore(SingleVoter.Config with { HasVotingRights = false }, recovered);
         wiped.Tick();
         Assert.True(wiped.TakeReady().IsEmpty);

@@ -243,10 +243,10 @@ public sealed class MappedReadTests
         Epoch epoch = new RecordBatch(File.ReadAllBytes(first)).LeaderEpoch;
         for (int offset = 1; offset < segments; offset++)
         {
-            byte[] bytes = [.. new byte[EpochRow.Bytes], .. TestClient.Batch(ValueOf(offset, 10))];
-            new EpochRow(epoch, new Offset(offset)).WriteTo(bytes);
-            BatchHeader.StampBaseOffset(bytes.AsSpan(EpochRow.Bytes), new Offset(offset));
-            BatchHeader.StampLeaderEpoch(bytes.AsSpan(EpochRow.Bytes), epoch);
+            byte[] bytes = [.. new byte[EpochMarker.Bytes], .. TestClient.Batch(ValueOf(offset, 10))];
+            new EpochMarker(epoch, new Offset(offset)).WriteTo(bytes);
+            BatchHeader.StampBaseOffset(bytes.AsSpan(EpochMarker.Bytes), new Offset(offset));
+            BatchHeader.StampLeaderEpoch(bytes.AsSpan(EpochMarker.Bytes), epoch);
             File.WriteAllBytes(Path.Combine(Path.GetDirectoryName(first)!, $"{offset:D20}.log"), bytes);
         }
     }

@@ -38,7 +38,7 @@ internal sealed class StubBroker(int nodeId) : IBroker, IDefaults, ITopicLimits
 
     public ClusterId ClusterId => Cluster.Cluster ?? default;
 
-    public bool IsFormed => Cluster.Cluster is not null;
+    public bool IsBootstrapped => Cluster.Cluster is not null;
 
     public BrokerError? NotReady { get; set; }
 

@@ -122,7 +122,7 @@ internal sealed class WrongWrites(Clients clients)
             for (int at = 0; at + BatchHeader.Bytes <= before.Length && BatchHeader.ReadTotalBytes(before.AsSpan(at)) >= BatchHeader.Bytes;)
             {
                 var batch = new RecordBatch(before.AsSpan(at));
-                if (!batch.IsEpochRow && !batch.Bytes.SequenceEqual(after.AsSpan(at, batch.TotalBytes)))
+                if (!batch.IsEpochMarker && !batch.Bytes.SequenceEqual(after.AsSpan(at, batch.TotalBytes)))
                 {
                     changed.Add(batch.BaseOffset);
                 }

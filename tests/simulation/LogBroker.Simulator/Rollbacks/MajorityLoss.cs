@@ -217,7 +217,7 @@ internal sealed class MajorityLoss : IProduceCallback
     }
 
     private IEnumerable<SimNode> LostDirectories() => _cluster.Nodes.Except(_survivors).Where(
-        node => MetaFile.TryRead(node.Disk, _cluster.Settings.DataDirectory) is { IsOk: true, Value.IsFormed: true }).ToArray();
+        node => MetaFile.TryRead(node.Disk, _cluster.Settings.DataDirectory) is { IsOk: true, Value.IsBootstrapped: true }).ToArray();
 
     private string? WhyNotServed() =>
         Array.Find(_survivors, node => node.Broker is not { Cluster.NotReady: null }) is { } late

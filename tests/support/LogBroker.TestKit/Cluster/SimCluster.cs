@@ -80,7 +80,8 @@ internal sealed class SimCluster
     }
 
     /// <summary>The running broker that has applied the most of the metadata, or null.</summary>
-    public Broker? Newest => Nodes.Select(n => n.Broker).Where(b => b is { IsFormed: true }).MaxBy(b => b!.Cluster.Metadata.Applied.Value);
+    public Broker? Newest =>
+        Nodes.Select(n => n.Broker).Where(b => b is { IsBootstrapped: true }).MaxBy(b => b!.Cluster.Metadata.Applied.Value);
 
     /// <summary>The members that have registered, as far as a running node knows.</summary>
     public IEnumerable<NodeId> Registered => Newest?.Cluster.Nodes.Select(n => n.Node).Intersect(Members) ?? [];

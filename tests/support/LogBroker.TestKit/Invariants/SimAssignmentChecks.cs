@@ -15,7 +15,7 @@ internal static class SimAssignmentChecks
         SimPartition? metadata = cluster.Checks.Find(new TopicPartition(MetadataPartition.TopicName, 0));
         foreach (SimNode node in cluster.InService)
         {
-            if (node.Broker is not { IsFormed: true } broker || broker.Cluster.Metadata.Applied != metadata?.CommittedEnd)
+            if (node.Broker is not { IsBootstrapped: true } broker || broker.Cluster.Metadata.Applied != metadata?.CommittedEnd)
             {
                 return $"node {node.Id} has not applied all of the metadata";
             }
@@ -43,7 +43,7 @@ internal static class SimAssignmentChecks
         }
 
         IReadOnlyList<NodeId> outcome = topic.AssignmentOf(hosted.Index).Nodes;
-        VoterLists? inForce = cluster.Checks.Find(new PartitionId(topic.Id, hosted.Index))?.Voters.InForce;
+        VoterSets? inForce = cluster.Checks.Find(new PartitionId(topic.Id, hosted.Index))?.Voters.InForce;
         if (inForce is null || inForce.IsJoint || (outcome.Count > 0 && !inForce.Voters.SequenceEqual(outcome)))
         {
             return $"the outcome is {string.Join(',', outcome)}, and {inForce} are in force";

@@ -219,7 +219,7 @@ internal sealed class SimChecks(SimCluster cluster)
     }
 
     /// <summary>The bit mask of the voters whose replicas satisfy a predicate.</summary>
-    private uint Those<T>(SimPartition partition, VoterLists voterSets, T fact, Func<SimReplica, T, bool> holds)
+    private uint Those<T>(SimPartition partition, VoterSets voterSets, T fact, Func<SimReplica, T, bool> holds)
     {
         uint those = 0;
         for (int i = 0; i < voterSets.Voters.Count + voterSets.Next.Count; i++)
@@ -248,7 +248,7 @@ internal sealed class SimChecks(SimCluster cluster)
         }
 
         (LogPosition Position, ulong Chain) due = partition.IsDurable ? partition.Committed : partition.Settled;
-        VoterLists voterSets = partition.Voters.InForce;
+        VoterSets voterSets = partition.Voters.InForce;
         uint holding = Those(partition, voterSets, due, static (replica, prefix) => replica.HoldsDurably(prefix));
         if (!SimVoters.IsMajority(holding, voterSets))
         {
@@ -263,7 +263,7 @@ internal sealed class SimChecks(SimCluster cluster)
     /// </summary>
     private void RequireCommittedIsHeld(SimPartition partition)
     {
-        VoterLists voterSets = partition.Voters.InForce;
+        VoterSets voterSets = partition.Voters.InForce;
         bool IsOfMajority(Func<SimReplica, bool> holds) =>
             SimVoters.IsMajority(Those(partition, voterSets, holds, static (replica, test) => test(replica)), voterSets);
         SimLogModel?[] LogsOf(IReadOnlyList<NodeId> list) =>

@@ -59,7 +59,7 @@ internal static class SimElection
     {
         foreach (Elector candidate in all)
         {
-            VoterLists voterSets = voters.At(candidate.Position.Epoch);
+            VoterSets voterSets = voters.At(candidate.Position.Epoch);
             if (!candidate.IsIn(set) || !voterSets.Contains(candidate.Node))
             {
                 continue;

@@ -187,7 +187,7 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
         RecordBatch batch = Read();
         LogPosition before = Position;
         Require(batch.BaseOffset == before.Offset, $"offset {batch.BaseOffset} where {before.Offset} is due, before {upto}");
-        bool isEpochMarker = batch.IsEpochRow;
+        bool isEpochMarker = batch.IsEpochMarker;
         if (isEpochMarker && TakesMoved(batch))
         {
             return;
@@ -195,7 +195,7 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
 
         Require(
             isEpochMarker ? batch.LeaderEpoch > before.Epoch : batch.LeaderEpoch == before.Epoch,
-            $"{(isEpochMarker ? "a row" : "a record")} of epoch {batch.LeaderEpoch} behind {before}",
+            $"{(isEpochMarker ? "a marker" : "a record")} of epoch {batch.LeaderEpoch} behind {before}",
             "BatchEpochMatchesMarker");
         if (partition.Compaction is not null && batch.IsCompacted)
         {
@@ -268,16 +268,16 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
     private LogPosition TakeRestatedMarker()
     {
         RecordBatch marker = Read();
-        Require(marker.IsEpochRow && marker.BaseOffset == _fileBase, $"file {_fileBase} does not begin with a restated row");
+        Require(marker.IsEpochMarker && marker.BaseOffset == _fileBase, $"file {_fileBase} does not begin with a restated marker");
         partition.Voters.OnRestatedMarker(MarkerOf(marker), directory);
         _fileEnd += marker.TotalBytes;
         return new LogPosition(marker.LeaderEpoch, _fileBase);
     }
 
-    private EpochRow MarkerOf(RecordBatch batch)
+    private EpochMarker MarkerOf(RecordBatch batch)
     {
-        BatchFault fault = EpochRow.TryRead(batch.Bytes, out EpochRow marker);
-        Require(fault == BatchFault.None, $"{fault} in the row at byte {_fileEnd} of file {_fileBase}");
+        BatchFault fault = EpochMarker.TryRead(batch.Bytes, out EpochMarker marker);
+        Require(fault == BatchFault.None, $"{fault} in the marker at byte {_fileEnd} of file {_fileBase}");
         return marker;
     }
 

@@ -54,7 +54,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
     public bool IsDamaged => Live?.Log.CloseReason is not null;
 
     /// <summary>True when it counts as a voter, and its node knows that its data directory is not stale.</summary>
-    private bool IsReadmitted => Live!.Core.HasVotingRights && node.Broker is { MayParticipate: true };
+    private bool HasVotingRights => Live!.Core.HasVotingRights && node.Broker is { MayParticipate: true };
 
     /// <summary>A process recovered it.</summary>
     public void Started(PartitionReplica replica)
@@ -182,7 +182,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         bool hasCompacted = isWhole && replica.Log.Compactions != _compactions;
         bool hasMoved = hasCompacted || !ReferenceEquals(bounds, _bounds) || !ReferenceEquals(replica.Log.Epochs, _epochs);
         bool hasChanged = core.Role != _role || core.Epoch != _epoch || core.CommittedEpoch != _countedMarker || _seat.HasVoteChanged(core)
-            || (IsExempt && IsReadmitted && !node.IsDamaged && !IsGivenUp);
+            || (IsExempt && HasVotingRights && !node.IsDamaged && !IsGivenUp);
         if (!hasMoved && !hasChanged)
         {
             return false;
@@ -211,7 +211,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         }
 
         // A wiped replica is subject to the checks again once it is readmitted.
-        IsExempt &= !IsReadmitted || node.IsDamaged || IsGivenUp || !HoldsItsPart();
+        IsExempt &= !HasVotingRights || node.IsDamaged || IsGivenUp || !HoldsItsPart();
         if (bounds.HighWatermark > _highWatermark)
         {
             Expose(core, bounds.HighWatermark, core.Role == RaftRole.Leader ? core.Epoch : ledEpoch);

@@ -29,7 +29,7 @@ internal sealed record SimSegment(SimFile File, Offset Base, Offset End)
         while (RecordBatch.TryParse(bytes.AsSpan(at), Limits.BatchBytesMax, out RecordBatch batch) == BatchFault.None
             && batch.Check() == BatchFault.None)
         {
-            var offsets = new OffsetRange(batch.BaseOffset, batch.IsEpochRow ? batch.BaseOffset : batch.NextOffset);
+            var offsets = new OffsetRange(batch.BaseOffset, batch.IsEpochMarker ? batch.BaseOffset : batch.NextOffset);
             entries.Add(new SimSegmentEntry(at, batch.TotalBytes, offsets));
             at += batch.TotalBytes;
         }

@@ -65,7 +65,7 @@ internal sealed class SimVoterChecks(SimNode node, SimPartition partition)
         if (isNew && core.Durable.Epoch < epochBefore)
         {
             throw new SimViolation(
-                "VoteNeedsRow", $"{partition.Name}: node {node.Id} got a vote in epoch {epochBefore}, with {core.Durable} on its disk");
+                "VoteNeedsMarker", $"{partition.Name}: node {node.Id} got a vote in epoch {epochBefore}, with {core.Durable} on its disk");
         }
 
         return isNew;
@@ -88,12 +88,12 @@ internal sealed class SimVoterChecks(SimNode node, SimPartition partition)
     /// <summary>Checks the replica's voter sets against the last epoch marker in its files.</summary>
     public void RequireVoterSetsOf(Epoch lastMarker, PartitionReplica replica)
     {
-        VoterLists voterSets = partition.Voters.At(lastMarker);
+        VoterSets voterSets = partition.Voters.At(lastMarker);
         if (!voterSets.Equals(replica.VoterConfig))
         {
             throw new SimViolation(
                 "ListsFollowLog",
-                $"{partition.Name}: node {node.Id} goes by {replica.VoterConfig}, and its last row {lastMarker} has {voterSets}");
+                $"{partition.Name}: node {node.Id} goes by {replica.VoterConfig}, and its last marker {lastMarker} has {voterSets}");
         }
 
         if (replica.Core.Role == RaftRole.Leader && replica.Core.Epoch == lastMarker && !voterSets.Contains(node.Id))

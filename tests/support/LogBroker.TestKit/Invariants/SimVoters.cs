@@ -9,8 +9,8 @@ namespace LogBroker.TestKit;
 /// </summary>
 internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> forming)
 {
-    private readonly VoterLists _initial = VoterLists.Of(forming);
-    private readonly Dictionary<Epoch, (VoterLists Lists, Epoch Before)> _markers = [];
+    private readonly VoterSets _initial = VoterSets.Of(forming);
+    private readonly Dictionary<Epoch, (VoterSets Sets, Epoch Before)> _markers = [];
     private readonly HashSet<Epoch> _committed = [];
     private readonly Dictionary<(Epoch Epoch, NodeId Candidate), uint> _votes = [];
 
@@ -21,7 +21,7 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
     public Epoch CommittedEpoch { get; private set; }
 
     /// <summary>The voter sets of that marker.</summary>
-    public VoterLists InForce => At(CommittedEpoch);
+    public VoterSets InForce => At(CommittedEpoch);
 
     /// <summary>Epoch markers that were committed with only the new voter set.</summary>
     public int Finished { get; private set; }
@@ -45,18 +45,18 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
     public static bool IsMajority(uint nodes, IReadOnlyList<NodeId> list) => 2 * BitOperations.PopCount(nodes & MaskOf(list)) > list.Count;
 
     /// <summary>True when the nodes are a majority of each voter set (R32).</summary>
-    public static bool IsMajority(uint nodes, VoterLists voterSets) =>
+    public static bool IsMajority(uint nodes, VoterSets voterSets) =>
         IsMajority(nodes, voterSets.Voters) && (!voterSets.IsJoint || IsMajority(nodes, voterSets.Next));
 
     /// <summary>The voter sets in an epoch's marker.</summary>
-    public VoterLists At(Epoch epoch) => _markers.TryGetValue(epoch, out (VoterLists Lists, Epoch) marker) ? marker.Lists : _initial;
+    public VoterSets At(Epoch epoch) => _markers.TryGetValue(epoch, out (VoterSets Sets, Epoch) marker) ? marker.Sets : _initial;
 
     /// <summary>True when an epoch's marker has explicit voter sets.</summary>
     public bool IsListed(Epoch epoch) => _markers.ContainsKey(epoch);
 
     /// <summary>True when an epoch's marker names other nodes than the previous marker.</summary>
     public bool IsChange(Epoch epoch) =>
-        _markers.TryGetValue(epoch, out (VoterLists Lists, Epoch Before) marker) && !HaveSameNodes(marker.Lists, At(marker.Before));
+        _markers.TryGetValue(epoch, out (VoterSets Sets, Epoch Before) marker) && !HaveSameNodes(marker.Sets, At(marker.Before));
 
     /// <summary>R34: true for a joint configuration's marker whose epochs lead back to the start of the change without a gap.</summary>
     /// <param name="epoch">The epoch of the marker.</param>
@@ -69,7 +69,7 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
     /// <summary>The uncommitted markers with voter sets, in a log that ends with the given epoch's marker.</summary>
     public IEnumerable<Epoch> Uncommitted(Epoch last)
     {
-        while (last > CommittedEpoch && _markers.TryGetValue(last, out (VoterLists, Epoch Before) marker))
+        while (last > CommittedEpoch && _markers.TryGetValue(last, out (VoterSets, Epoch Before) marker))
         {
             yield return last;
             last = marker.Before;
@@ -77,14 +77,14 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
     }
 
     /// <summary>True when a node is in the voter sets in force, or in those of a newer marker.</summary>
-    public bool MayNeed(NodeId node) => InForce.Contains(node) || _markers.Any(r => r.Key > CommittedEpoch && r.Value.Lists.Contains(node));
+    public bool MayNeed(NodeId node) => InForce.Contains(node) || _markers.Any(r => r.Key > CommittedEpoch && r.Value.Sets.Contains(node));
 
     /// <summary>Records that a leader committed its epoch's marker.</summary>
     public void OnCommitted(Epoch epoch)
     {
         if (_committed.Add(epoch) && epoch > CommittedEpoch)
         {
-            VoterLists now = At(epoch);
+            VoterSets now = At(epoch);
             Finished += InForce.IsJoint && !now.IsJoint && MaskOf(now.Voters) == MaskOf(InForce.Next) ? 1 : 0;
             CommittedEpoch = epoch;
         }
@@ -95,28 +95,29 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
         _votes[(epoch, candidate)] = _votes.GetValueOrDefault((epoch, candidate)) | (1u << voter.Value);
 
     /// <summary>Checks and records an epoch marker that follows the marker of another epoch.</summary>
-    public void OnEpochMarker(EpochRow marker, Epoch before, string where)
+    public void OnEpochMarker(EpochMarker marker, Epoch before, string where)
     {
-        if (marker.Lists is null && IsListed(before))
+        if (marker.VoterSets is null && IsListed(before))
         {
             throw new SimViolation(
-                "RowsKeepLists", $"{where}: row {marker.Epoch} has no lists, and row {before} in front has {At(before)}");
+                "MarkersKeepVoterSets",
+                $"{where}: marker {marker.Epoch} has no voter sets, and marker {before} before it has {At(before)}");
         }
 
-        if (marker.Lists is not { } voterSets || !_markers.TryAdd(marker.Epoch, (voterSets, before)))
+        if (marker.VoterSets is not { } voterSets || !_markers.TryAdd(marker.Epoch, (voterSets, before)))
         {
             return;
         }
 
-        VoterLists old = At(before);
+        VoterSets old = At(before);
         bool isRolledBack = old.IsJoint && !voterSets.IsJoint && MaskOf(voterSets.Voters) == MaskOf(old.Voters);
-        string what = $"{name}: row {marker.Epoch} with {voterSets} follows row {before} with {old}";
+        string what = $"{name}: marker {marker.Epoch} with {voterSets} follows marker {before} with {old}";
         if (!HaveSameNodes(voterSets, old))
         {
             RequireChangeIsSound(marker.Epoch, isRolledBack, what);
         }
 
-        VoterLists electing = isRolledBack && MayBeRolledBack(before, orCommitted: true) ? voterSets : old;
+        VoterSets electing = isRolledBack && MayBeRolledBack(before, orCommitted: true) ? voterSets : old;
         if (!_votes.Any(v => v.Key.Epoch == marker.Epoch && IsMajority(v.Value, electing)))
         {
             throw new SimViolation("LeaderIsElected", $"{what}, and nobody had the votes of a majority of {electing}");
@@ -124,18 +125,19 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
     }
 
     /// <summary>Checks that the restated marker at the start of a file matches the original marker.</summary>
-    public void OnRestatedMarker(EpochRow marker, string where)
+    public void OnRestatedMarker(EpochMarker marker, string where)
     {
-        if (!Equals(marker.Lists, IsListed(marker.Epoch) ? At(marker.Epoch) : null))
+        if (!Equals(marker.VoterSets, IsListed(marker.Epoch) ? At(marker.Epoch) : null))
         {
             throw new SimViolation(
-                "RowsKeepLists", $"{where}: row {marker.Epoch} is restated with '{marker.Lists}', and has {At(marker.Epoch)}");
+                "MarkersKeepVoterSets",
+                $"{where}: marker {marker.Epoch} is restated with '{marker.VoterSets}', and has {At(marker.Epoch)}");
         }
     }
 
     private void RequireChangeIsSound(Epoch epoch, bool isRolledBack, string what)
     {
-        (VoterLists voterSets, Epoch before) = _markers[epoch];
+        (VoterSets voterSets, Epoch before) = _markers[epoch];
         if (!DoQuorumsMeet(At(before), voterSets))
         {
             throw new SimViolation("QuorumsMeet", $"{what}, and a majority of one may have no node in a majority of the other");
@@ -153,11 +155,11 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
         }
     }
 
-    private static bool HaveSameNodes(VoterLists one, VoterLists other) =>
+    private static bool HaveSameNodes(VoterSets one, VoterSets other) =>
         MaskOf(one.Voters) == MaskOf(other.Voters) && MaskOf(one.Next) == MaskOf(other.Next);
 
     /// <summary>Tries every split of the nodes in two. The sides must not each be a quorum of one of the configurations.</summary>
-    private static bool DoQuorumsMeet(VoterLists one, VoterLists other)
+    private static bool DoQuorumsMeet(VoterSets one, VoterSets other)
     {
         uint all = MaskOf([.. one.All, .. other.All]);
         for (uint side = all; side > 0; side = (side - 1) & all)

@@ -6,7 +6,7 @@ namespace LogBroker.Cluster.Tests;
 /// <summary>R39: when a replica is deleted, and for which reassignment it is kept.</summary>
 public sealed class HostingRuleTests
 {
-    private const long None = VoterLists.NoChange;
+    private const long None = VoterSets.NoReassignment;
 
     private readonly MetadataScript _script = new(3);
 
@@ -53,8 +53,8 @@ public sealed class HostingRuleTests
     {
         long change = _script.SetTarget("t", 2);
         _script.EndMoves();
-        Assert.False(Deletes(1, None, VoterLists.Of(Nodes(1), change + 5)));
-        Assert.True(Deletes(1, None, new VoterLists(Nodes(1), Nodes(2), change)));
+        Assert.False(Deletes(1, None, VoterSets.Of(Nodes(1), change + 5)));
+        Assert.True(Deletes(1, None, new VoterSets(Nodes(1), Nodes(2), change)));
     }
 
     [Fact]
@@ -67,6 +67,6 @@ public sealed class HostingRuleTests
 
     private long WantedFor(int node) => HostingRule.RequiredMoveId(_script.Partition("t"), new NodeId(node));
 
-    private bool Deletes(int node, long madeFor, VoterLists? voterSets = null) =>
+    private bool Deletes(int node, long madeFor, VoterSets? voterSets = null) =>
         HostingRule.MustDelete(_script.Partition("t"), new NodeId(node), madeFor, voterSets);
 }

@@ -10,7 +10,7 @@ internal sealed class MetadataScript
     /// <summary>Bootstraps nodes 1 to <paramref name="founders"/>, all registered and reachable.</summary>
     public MetadataScript(int founders)
     {
-        FormedVoter[] voters = [.. Enumerable.Range(1, founders).Select(n => new FormedVoter(new NodeId(n), DirectoryOf(n)))];
+        BootstrapVoter[] voters = [.. Enumerable.Range(1, founders).Select(n => new BootstrapVoter(new NodeId(n), DirectoryOf(n)))];
         State = new MetadataState(NodeDefaults.Of(new DefaultValues()), MetadataPartition.TopicWith(Limits.SegmentBytesMin, voters));
         Array.ForEach(voters, v => Register(v.Node.Value));
     }

@@ -213,7 +213,7 @@ public sealed class MovedReplicaTests
         Assert.True(ReplicaOf(host) is not { Core.HasVotingRights: true } early || early.Log.Bounds.End.Value == Records);
         host.Settle();
         PartitionInfo partition = PartitionOf(host);
-        if (partition.ReassignmentId == VoterLists.NoChange)
+        if (partition.ReassignmentId == VoterSets.NoReassignment)
         {
             Assert.Equal((true, Records), (ReplicaOf(host)!.Core.HasVotingRights, ReplicaOf(host)!.Log.Bounds.End.Value));
         }

@@ -125,7 +125,7 @@ public sealed class ThreeNodesTests
         {
             Broker leader = cluster.Brokers[await cluster.WaitForLeader(Orders)]!;
             ClusterDescription described = await leader.DescribeProgress(Orders.Topic, CancellationToken.None);
-            return described.Partitions.Single(p => p.Name == Orders).Progress.Count(r => r.IsReadmitted && r.IsInSync) == 3;
+            return described.Partitions.Single(p => p.Name == Orders).Progress.Count(r => r.HasVotingRights && r.IsInSync) == 3;
         });
         Assert.True(cluster.ReplicaOf(wiped, Orders).HasVotingRights);
 

@@ -58,8 +58,8 @@ public sealed class JoinTests
 
         public void Start(PeerIdentity self, ClusterId? cluster, IPeerReceiver receiver)
         {
-            FormedVoter[] voters =
-                [.. Enumerable.Range(1, 3).Select(n => new FormedVoter(new NodeId(n), new DirectoryId(Guid.NewGuid())))];
+            BootstrapVoter[] voters =
+                [.. Enumerable.Range(1, 3).Select(n => new BootstrapVoter(new NodeId(n), new DirectoryId(Guid.NewGuid())))];
             var from = new PeerIdentity(new NodeId(1), voters[0].Directory, new BootId(Guid.NewGuid()));
             receiver.Received(from, new ClusterOffered(new ClusterId(Guid.NewGuid()), voters));
             Assert.True(_joined.Wait(WaitMax));

@@ -6,7 +6,7 @@ namespace LogBroker.Cluster.Tests;
 public sealed class KnownNodesTests
 {
     private static readonly ClusterId Ours = new(Guid.NewGuid());
-    private static readonly FormedVoter[] Founders = [.. Ids(1, 2, 3).Select(n => new FormedVoter(n, DiskOf(n.Value)))];
+    private static readonly BootstrapVoter[] Founders = [.. Ids(1, 2, 3).Select(n => new BootstrapVoter(n, DiskOf(n.Value)))];
 
     /// <summary>Node 1 was down while 4 and 5 replaced 2 and 3. Its log names neither, and one of them requests its vote.</summary>
     [Fact]

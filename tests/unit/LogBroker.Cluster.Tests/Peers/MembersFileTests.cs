@@ -16,7 +16,7 @@ public sealed class MembersFileTests : IDisposable
     private readonly DataDirectory _directory;
     private readonly ClusterMembers _members = new(
         new ClusterId(Guid.NewGuid()),
-        [new FormedVoter(Founder, new DirectoryId(Guid.NewGuid()))],
+        [new BootstrapVoter(Founder, new DirectoryId(Guid.NewGuid()))],
         [new ClusterNode(Founder, "[::1]:7071"), new ClusterNode(Self, "four:7071")],
         [new RemovedDirectory(new NodeId(2), new DirectoryId(Guid.NewGuid()))],
         812);
@@ -35,7 +35,7 @@ public sealed class MembersFileTests : IDisposable
     public void The_member_list_applies_once_the_directory_belongs_to_its_cluster()
     {
         Assert.Null(Load());
-        _directory.Join(_members.Cluster, _members.FormedWith);
+        _directory.Join(_members.Cluster, _members.BootstrapVoters);
         ClusterMembers read = Load()!;
         Assert.True(read.HasSameNodes(_members));
         Assert.Equal(812, read.Version);
@@ -44,11 +44,11 @@ public sealed class MembersFileTests : IDisposable
     [Fact]
     public void A_file_with_any_byte_changed_loads_the_stored_members_or_the_bootstrap_members()
     {
-        _directory.Join(_members.Cluster, _members.FormedWith);
+        _directory.Join(_members.Cluster, _members.BootstrapVoters);
         using IDiskFile file = _disk.Open(MembersFile.PathOf(_directory), DiskAccess.ReadWrite);
         var text = new byte[file.Length];
         _ = file.Read(0, text);
-        ClusterMembers bootstrap = KnownNodes.OfBootstrap(_members.Cluster, _members.FormedWith);
+        ClusterMembers bootstrap = KnownNodes.OfBootstrap(_members.Cluster, _members.BootstrapVoters);
         for (int at = 0; at < text.Length; at++)
         {
             file.Write(at, [(byte)(text[at] ^ (1 << (at % 8)))]);
@@ -61,7 +61,7 @@ public sealed class MembersFileTests : IDisposable
     [Fact]
     public void After_a_cluster_restore_any_member_list_in_the_metadata_log_is_newer()
     {
-        _directory.Join(_members.Cluster, _members.FormedWith);
+        _directory.Join(_members.Cluster, _members.BootstrapVoters);
         Restore();
         Assert.Equal(1, Load()!.Version);
     }
@@ -69,7 +69,7 @@ public sealed class MembersFileTests : IDisposable
     [Fact]
     public void Each_restore_counts_once_also_when_a_crash_leaves_its_signal()
     {
-        _directory.Join(_members.Cluster, _members.FormedWith);
+        _directory.Join(_members.Cluster, _members.BootstrapVoters);
         Restore();
         Assert.Equal(1, Load()!.Restores);
         Restore();

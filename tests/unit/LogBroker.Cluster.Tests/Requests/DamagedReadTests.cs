@@ -93,7 +93,7 @@ public sealed class DamagedReadTests
 
     private static void Damage(SimDisk disk) => disk.Corrupt(
         disk.AllFiles.Single(file => file.Contains("/orders~", StringComparison.Ordinal) && Path.GetExtension(file) == ".log"),
-        bytes => bytes[EpochRow.Bytes + 450] ^= 1);
+        bytes => bytes[EpochMarker.Bytes + 450] ^= 1);
 
     private static async Task<BrokerError?> ErrorOf(Broker broker, FetchCommand command)
     {

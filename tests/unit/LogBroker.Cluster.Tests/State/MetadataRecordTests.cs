@@ -77,7 +77,7 @@ public sealed class MetadataRecordTests
     {
         var state = new MetadataState(
             NodeDefaults.Of(new DefaultValues()),
-            MetadataPartition.TopicWith(Limits.SegmentBytesMin, [new FormedVoter(new NodeId(1), default)]));
+            MetadataPartition.TopicWith(Limits.SegmentBytesMin, [new BootstrapVoter(new NodeId(1), default)]));
         foreach (MetadataRecord record in All[..3])
         {
             state.Apply(record, 0, 0);

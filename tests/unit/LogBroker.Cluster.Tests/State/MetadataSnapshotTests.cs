@@ -135,7 +135,7 @@ public sealed class MetadataSnapshotTests
     {
         MetadataState before = NewState();
         before.Apply(Created, 0, 0);
-        FormedVoter[] renewed = [new(new NodeId(1), new DirectoryId(Orders.Value))];
+        BootstrapVoter[] renewed = [new(new NodeId(1), new DirectoryId(Orders.Value))];
         var after = new MetadataState(
             NodeDefaults.Of(new DefaultValues { Topic = new TopicConfig { Cleanup = TopicCleanup.Compact } }),
             MetadataPartition.TopicWith(Limits.SegmentBytesMin, renewed));
@@ -201,7 +201,8 @@ public sealed class MetadataSnapshotTests
 
     private static MetadataState NewState() => new(
         NodeDefaults.Of(new DefaultValues()),
-        MetadataPartition.TopicWith(Limits.SegmentBytesMin, [.. Enumerable.Range(1, 3).Select(id => new FormedVoter(new(id), default))]));
+        MetadataPartition.TopicWith(
+            Limits.SegmentBytesMin, [.. Enumerable.Range(1, 3).Select(id => new BootstrapVoter(new(id), default))]));
 
     private static MetadataState RandomState(ulong seed)
     {

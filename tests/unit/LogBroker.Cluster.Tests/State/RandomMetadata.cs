@@ -31,7 +31,7 @@ internal sealed class RandomMetadata(ulong seed)
             8 => new ProducerIdBlock(state.NextProducerId, 1_000),
             9 => new NodeRegistered(new NodeRecord(Node(), new DirectoryId(Id()), Name(), Name(), Name(), Name())),
             10 => new PartitionsPlaced(
-                topic.Id, topic.PartitionCount - 1, [new PartitionPlacement([.. Nodes().Select(n => new FormedVoter(n, new(Id())))])]),
+                topic.Id, topic.PartitionCount - 1, [new PartitionPlacement([.. Nodes().Select(n => new BootstrapVoter(n, new(Id())))])]),
             11 => new NodeDraining(Node(), _random.Chance(0.7)),
             12 => new FeatureUsed(_random.Pick(ClusterFeature.All)),
             13 or 14 => new AccessChanged(Access()),
@@ -48,7 +48,7 @@ internal sealed class RandomMetadata(ulong seed)
             22 when _random.Chance(0.5) => new ReplicaChosen(
                 partition,
                 new LogPosition(new Epoch(9), new Offset(offset)),
-                new RecoverySource(new FormedVoter(new NodeId(2), new(topic.Id.Value)), new Offset(earlier), new Epoch(3), offset)),
+                new RecoverySource(new BootstrapVoter(new NodeId(2), new(topic.Id.Value)), new Offset(earlier), new Epoch(3), offset)),
             22 => new PartitionRecovered(partition, Nodes(), earlier, new LogPosition(new Epoch(7), new Offset(earlier))),
             23 => new QueueChanged(_random.Chance(0.7)
                 ? new QueueInfo(Name(), Exists: true, Config(), [new QueueTopic(topic.Id, -1, [new QueueStart(-1, earlier)])])

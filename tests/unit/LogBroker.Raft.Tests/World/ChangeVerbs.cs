@@ -62,10 +62,10 @@ internal sealed class ChangeVerbs(World world)
 
     private void Renew(Replica leader, string text)
     {
-        NodeId[][] lists = [.. text.Trim('{', '}').Split('>').Select(l => l.Select(n => Replica.IdOf($"{n}")).ToArray())];
+        NodeId[][] voterSets = [.. text.Trim('{', '}').Split('>').Select(l => l.Select(n => Replica.IdOf($"{n}")).ToArray())];
         try
         {
-            leader.Core.RenewEpoch(new VoterLists(lists[0], lists.Length > 1 ? lists[1] : [], world.Moves.Newest));
+            leader.Core.RenewEpoch(new VoterSets(voterSets[0], voterSets.Length > 1 ? voterSets[1] : [], world.Moves.Newest));
         }
         catch (InvariantViolationException)
         {

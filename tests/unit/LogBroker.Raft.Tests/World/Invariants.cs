@@ -31,10 +31,10 @@ internal sealed class Invariants(World world)
 {
     private readonly Dictionary<Epoch, (NodeId Node, DirectoryId Directory, RaftCore Core)> _leaders = [];
     private readonly SortedDictionary<Offset, (LogEntry Entry, Epoch By)> _committed = [];
-    private readonly Dictionary<Epoch, EpochRow> _committedMarkers = [];
+    private readonly Dictionary<Epoch, EpochMarker> _committedMarkers = [];
     private readonly Dictionary<RaftCore, Offset> _highWatermarks = [];
     private readonly VoterSetInvariants _voterSets = new(world);
-    private EpochRow _lastCommitted;
+    private EpochMarker _lastCommitted;
 
     /// <summary>Records ever committed.</summary>
     public int CommittedCount => _committed.Count;
@@ -93,7 +93,7 @@ internal sealed class Invariants(World world)
         RaftCore core = replica.Core;
         ModelLog log = replica.Log;
         Require(core.AppendedPosition == log.Position, "BatchEpochMatchesMarker", $"{replica.Name}: {core.AppendedPosition} and {log}");
-        Require(core.Epochs.Markers.SequenceEqual(log.Markers), "BatchEpochMatchesMarker", $"{replica.Name}: rows and {log}");
+        Require(core.Epochs.Markers.SequenceEqual(log.Markers), "BatchEpochMatchesMarker", $"{replica.Name}: markers and {log}");
         Require(core.Durable <= log.DurablePosition, "DurableIsPrefix", $"{replica.Name}: {core.Durable} and {log}");
         Require(core.Violations == 0, "DurableMarkerImpliesMatch", $"{replica.Name}");
         Offset before = _highWatermarks.GetValueOrDefault(core);
@@ -132,19 +132,20 @@ internal sealed class Invariants(World world)
             }
         }
 
-        EpochRow marker = replica.Log.Markers[^1];
+        EpochMarker marker = replica.Log.Markers[^1];
         bool isCommitted = core.MayServe && (core.IsMarkerCommitted || IsMarkerCounted(replica, marker));
         if (isCommitted && _committedMarkers.TryAdd(core.Epoch, marker) && marker.Epoch > _lastCommitted.Epoch)
         {
-            ChangesUndone += replica.Log.Markers is [.., { Lists: { IsJoint: true } joint }, _] && marker.Lists is { IsJoint: false } one
-                && VoterSets.AreSame(joint.Voters, one.Voters) ? 1 : 0;
+            ChangesUndone += replica.Log.Markers is [.., { VoterSets: { IsJoint: true } joint }, _]
+                && marker.VoterSets is { IsJoint: false } one
+                && VoterSetRules.AreSame(joint.Voters, one.Voters) ? 1 : 0;
             _lastCommitted = marker;
         }
 
         CheckComplete(replica);
     }
 
-    private bool IsMarkerCounted(Replica leader, EpochRow marker)
+    private bool IsMarkerCounted(Replica leader, EpochMarker marker)
     {
         RaftCore core = leader.Core;
         IEnumerable<NodeId> counted = core.Peers.Where(p => p.IsVoter && p.MatchOffset is not null).Select(p => p.Node);
@@ -163,16 +164,16 @@ internal sealed class Invariants(World world)
                 $"{leader.Name} leads {core.Epoch} without {entry}: {leader.Log}");
         }
 
-        foreach (EpochRow marker in _committedMarkers.Values)
+        foreach (EpochMarker marker in _committedMarkers.Values)
         {
             Require(
                 marker.Epoch > core.Epoch || Has(leader, marker),
                 "LeaderCompleteness",
-                $"{leader.Name} leads {core.Epoch} without row {marker.Epoch}@{marker.Start}: {leader.Log}");
+                $"{leader.Name} leads {core.Epoch} without marker {marker.Epoch}@{marker.Start}: {leader.Log}");
         }
     }
 
-    private static bool Has(Replica replica, EpochRow marker) =>
+    private static bool Has(Replica replica, EpochMarker marker) =>
         marker.Epoch <= replica.Log.FilesBegin.Epoch || replica.Log.Entries.Contains(LogEntry.Of(marker));
 
     private void CheckExposed(Replica replica)
@@ -193,17 +194,18 @@ internal sealed class Invariants(World world)
     /// </summary>
     private void CheckDurable()
     {
-        VoterLists lists = world.VoterSetsOf(_lastCommitted);
-        var voters = lists.All.Select(v => world[v]).Select(v => (v, v.Log.Entries.Take(v.Log.Durable).ToHashSet())).ToList();
+        VoterSets voterSets = world.VoterSetsOf(_lastCommitted);
+        var voters = voterSets.All.Select(v => world[v]).Select(v => (v, v.Log.Entries.Take(v.Log.Durable).ToHashSet())).ToList();
         foreach ((Offset offset, (LogEntry entry, _)) in _committed)
         {
-            Require(IsOnMajority(entry, v => offset < v.Log.FilesBegin.Start), "CommittedIsDurable", $"{entry} by {lists}");
+            Require(IsOnMajority(entry, v => offset < v.Log.FilesBegin.Start), "CommittedIsDurable", $"{entry} by {voterSets}");
         }
 
-        foreach (EpochRow marker in _committedMarkers.Values)
+        foreach (EpochMarker marker in _committedMarkers.Values)
         {
             var entry = LogEntry.Of(marker);
-            Require(IsOnMajority(entry, v => marker.Epoch <= v.Log.FilesBegin.Epoch), "CommittedMarkerIsDurable", $"{entry} by {lists}");
+            Require(
+                IsOnMajority(entry, v => marker.Epoch <= v.Log.FilesBegin.Epoch), "CommittedMarkerIsDurable", $"{entry} by {voterSets}");
         }
 
         bool IsOnMajority(LogEntry entry, Func<Replica, bool> isTrimmed)
@@ -214,7 +216,7 @@ internal sealed class Invariants(World world)
                 having |= voter.IsWiped || voter.IsInDoubt || isTrimmed(voter) || durable.Contains(entry) ? 1 << voter.Id.Value : 0;
             }
 
-            return VoterSetInvariants.IsMajority(having, lists);
+            return VoterSetInvariants.IsMajority(having, voterSets);
         }
     }
 

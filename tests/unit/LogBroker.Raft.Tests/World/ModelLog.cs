@@ -3,15 +3,15 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft.Tests;
 
 /// <summary>A log entry: an epoch marker, or a record with a client's value and its epoch.</summary>
-internal readonly record struct LogEntry(Epoch Epoch, Offset Offset, string? Payload, VoterLists? Lists = null)
+internal readonly record struct LogEntry(Epoch Epoch, Offset Offset, string? Payload, VoterSets? VoterSets = null)
 {
     public bool IsMarker => Payload is null;
 
-    public EpochRow Marker => new(Epoch, Offset) { Lists = Lists };
+    public EpochMarker Marker => new(Epoch, Offset) { VoterSets = VoterSets };
 
-    public static LogEntry Of(EpochRow marker) => new(marker.Epoch, marker.Start, null, marker.Lists);
+    public static LogEntry Of(EpochMarker marker) => new(marker.Epoch, marker.Start, null, marker.VoterSets);
 
-    public override string ToString() => Payload ?? $"{Epoch}@{Offset}{Rendering.Of(Lists)}";
+    public override string ToString() => Payload ?? $"{Epoch}@{Offset}{Rendering.Of(VoterSets)}";
 }
 
 /// <summary>
@@ -28,7 +28,7 @@ internal sealed class ModelLog
     public IReadOnlyList<LogEntry> Entries => _entries;
 
     /// <summary>The epoch marker at the start of the files: a repeated marker, or (0, 0).</summary>
-    public EpochRow FilesBegin { get; private set; } = new(Epoch.None, Offset.Zero);
+    public EpochMarker FilesBegin { get; private set; } = new(Epoch.None, Offset.Zero);
 
     public LogPosition Start { get; private set; }
 
@@ -39,7 +39,7 @@ internal sealed class ModelLog
 
     public LogPosition DurablePosition => PositionAfter(Durable);
 
-    public IReadOnlyList<EpochRow> Markers => [FilesBegin, .. _entries.Where(i => i.IsMarker).Select(i => i.Marker)];
+    public IReadOnlyList<EpochMarker> Markers => [FilesBegin, .. _entries.Where(i => i.IsMarker).Select(i => i.Marker)];
 
     public LogPosition PositionAfter(int entries)
     {
@@ -107,12 +107,12 @@ internal sealed class ModelLog
     }
 
     /// <summary>Resets the log to a leader's log start (R26).</summary>
-    public void Reset(LogPosition start, VoterLists? lists = null)
+    public void Reset(LogPosition start, VoterSets? voterSets = null)
     {
         _entries.Clear();
         Durable = 0;
         Start = start;
-        FilesBegin = new EpochRow(start.Epoch, start.Offset) { Lists = lists };
+        FilesBegin = new EpochMarker(start.Epoch, start.Offset) { VoterSets = voterSets };
     }
 
     /// <summary>R26, R9: moves the log start. The files may keep earlier entries, or begin there with a repeated epoch marker.</summary>
@@ -124,10 +124,10 @@ internal sealed class ModelLog
             return;
         }
 
-        EpochRow restated = Markers.Last(r => r.Epoch <= start.Epoch) with { Start = start.Offset };
+        EpochMarker restated = Markers.Last(r => r.Epoch <= start.Epoch) with { Start = start.Offset };
         int gone = _entries.TakeWhile(i => i.Offset < start.Offset).Count();
 #if INJECTED
-        restated = InjectedBugs.Has(42) ? restated with { Lists = null } : restated;
+        restated = InjectedBugs.Has(42) ? restated with { VoterSets = null } : restated;
         if (InjectedBugs.Has(19))
         {
             gone = _entries.TakeWhile(i => i.Offset < start.Offset || i.IsMarker).Count();

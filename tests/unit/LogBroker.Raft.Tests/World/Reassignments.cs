@@ -11,17 +11,17 @@ internal sealed class Reassignments(World world)
     private readonly List<Entry> _entries = [];
     private readonly Dictionary<NodeId, int> _read = [];
 
-    private sealed record Entry(bool IsCompletion, IReadOnlyList<NodeId> Nodes, long Change);
+    private sealed record Entry(bool IsCompletion, IReadOnlyList<NodeId> Nodes, long Id);
 
     public int Count => _entries.Count;
 
     /// <summary>The id of the newest reassignment.</summary>
-    public long Newest => _entries.FindLast(e => !e.IsCompletion)?.Change ?? VoterLists.NoChange;
+    public long Newest => _entries.FindLast(e => !e.IsCompletion)?.Id ?? VoterSets.NoReassignment;
 
     /// <summary>The nodes of the current assignment.</summary>
     public IReadOnlyList<NodeId> Hosts => CurrentAssignmentIn(_entries).Nodes;
 
-    public bool AreFulfilled => CurrentAssignmentIn(_entries).Change == Newest;
+    public bool AreFulfilled => CurrentAssignmentIn(_entries).Id == Newest;
 
     public int Completions => _entries.Count(e => e.IsCompletion);
 
@@ -30,12 +30,12 @@ internal sealed class Reassignments(World world)
     /// <summary>Lets a leader report a completed reassignment, if it has one (R39).</summary>
     public bool ReportCompletion(RaftCore leader)
     {
-        VoterLists lists = leader.VoterConfig;
-        bool isCompletion = leader.IsMarkerCommitted && !lists.IsJoint
-            && OpenIn(_entries).Exists(w => w.Change == lists.Change && VoterSets.AreSame(w.Nodes, lists.Voters));
+        VoterSets voterSets = leader.VoterConfig;
+        bool isCompletion = leader.IsMarkerCommitted && !voterSets.IsJoint
+            && OpenIn(_entries).Exists(w => w.Id == voterSets.ReassignmentId && VoterSetRules.AreSame(w.Nodes, voterSets.Voters));
         if (isCompletion)
         {
-            _entries.Add(new Entry(true, lists.Voters, lists.Change));
+            _entries.Add(new Entry(true, voterSets.Voters, voterSets.ReassignmentId));
         }
 
         return isCompletion;
@@ -49,9 +49,9 @@ internal sealed class Reassignments(World world)
         Entry current = CurrentAssignmentIn(known);
         Entry? naming = OpenIn(known).FindLast(w => w.Nodes.Contains(node.Id));
         bool isNamed = naming is not null || current.Nodes.Contains(node.Id);
-        bool goes = !isNamed && current.Change > node.MadeFor;
+        bool goes = !isNamed && current.Id > node.ReassignmentId;
 #if INJECTED
-        goes |= InjectedBugs.Has(45) && OpenIn(known) is [.., var newest] && !newest.Nodes.Contains(node.Id) && node.MadeFor >= 0;
+        goes |= InjectedBugs.Has(45) && OpenIn(known) is [.., var newest] && !newest.Nodes.Contains(node.Id) && node.ReassignmentId >= 0;
         goes |= InjectedBugs.Has(46) && !isNamed;
 #endif
         if (node.Exists && goes)
@@ -60,11 +60,11 @@ internal sealed class Reassignments(World world)
         }
         else if (!node.Exists && isNamed)
         {
-            node.Make(naming?.Change ?? VoterLists.NoChange);
+            node.Make(naming?.Id ?? VoterSets.NoReassignment);
         }
-        else if (node.Exists && naming?.Change > node.MadeFor)
+        else if (node.Exists && naming?.Id > node.ReassignmentId)
         {
-            node.StoreReassignmentId(naming.Change);
+            node.StoreReassignmentId(naming.Id);
         }
 
         world.Settle(node);
@@ -76,15 +76,15 @@ internal sealed class Reassignments(World world)
     public void Lead(Replica leader)
     {
         RaftCore core = leader.Core;
-        VoterLists lists = core.VoterConfig;
+        VoterSets voterSets = core.VoterConfig;
         if (!core.IsMarkerCommitted || ReportCompletion(core))
         {
             return;
         }
 
-        Entry? target = OpenIn(_entries[..ReadBy(leader)]).FindLast(w => w.Change >= lists.Change)
-            ?? (lists.IsJoint ? new Entry(false, lists.Next, lists.Change) : null);
-        if (target is not null && NextVoterSets(core, target) is { } next && next != lists)
+        Entry? target = OpenIn(_entries[..ReadBy(leader)]).FindLast(w => w.Id >= voterSets.ReassignmentId)
+            ?? (voterSets.IsJoint ? new Entry(false, voterSets.Next, voterSets.ReassignmentId) : null);
+        if (target is not null && NextVoterSets(core, target) is { } next && next != voterSets)
         {
             if (next.Contains(leader.Id))
             {
@@ -99,26 +99,26 @@ internal sealed class Reassignments(World world)
         world.Settle(leader);
     }
 
-    private static VoterLists? NextVoterSets(RaftCore core, Entry target)
+    private static VoterSets? NextVoterSets(RaftCore core, Entry target)
     {
-        VoterLists lists = core.VoterConfig;
-        if (VoterSets.AreSame(lists.Voters, target.Nodes) || VoterSets.AreSame(lists.Next, target.Nodes))
+        VoterSets voterSets = core.VoterConfig;
+        if (VoterSetRules.AreSame(voterSets.Voters, target.Nodes) || VoterSetRules.AreSame(voterSets.Next, target.Nodes))
         {
-            return VoterLists.Of(target.Nodes, target.Change);
+            return VoterSets.Of(target.Nodes, target.Id);
         }
 
-        return lists.IsJoint ? lists with { Next = [] }
-            : target.Nodes.Except(lists.Voters).All(n => core.IsReady(n, target.Change, int.MaxValue))
-                ? new VoterLists(lists.Voters, target.Nodes, target.Change)
+        return voterSets.IsJoint ? voterSets with { Next = [] }
+            : target.Nodes.Except(voterSets.Voters).All(n => core.IsReady(n, target.Id, int.MaxValue))
+                ? new VoterSets(voterSets.Voters, target.Nodes, target.Id)
                 : null;
     }
 
     private Entry CurrentAssignmentIn(List<Entry> entries) =>
-        entries.FindLast(e => e.IsCompletion) ?? new Entry(true, world.Voters, VoterLists.NoChange);
+        entries.FindLast(e => e.IsCompletion) ?? new Entry(true, world.Voters, VoterSets.NoReassignment);
 
     private List<Entry> OpenIn(List<Entry> entries)
     {
-        long done = CurrentAssignmentIn(entries).Change;
-        return entries.FindAll(e => !e.IsCompletion && e.Change > done);
+        long done = CurrentAssignmentIn(entries).Id;
+        return entries.FindAll(e => !e.IsCompletion && e.Id > done);
     }
 }

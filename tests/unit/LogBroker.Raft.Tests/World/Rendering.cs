@@ -9,10 +9,10 @@ internal static class Rendering
         $"{Replica.NameOf(packet.From.Node)}>{Replica.NameOf(packet.To)} {Of(packet.Message)}{Entries(packet)}";
 
     /// <summary>For example <c>{ABC>BCD}</c>. Empty for an epoch marker without voter sets.</summary>
-    public static string Of(VoterLists? lists) => lists is null
+    public static string Of(VoterSets? voterSets) => voterSets is null
         ? ""
-        : $"{{{string.Concat(lists.Voters.Select(Replica.NameOf))}{(lists.IsJoint ? ">" : "")}"
-            + $"{string.Concat(lists.Next.Select(Replica.NameOf))}}}";
+        : $"{{{string.Concat(voterSets.Voters.Select(Replica.NameOf))}{(voterSets.IsJoint ? ">" : "")}"
+            + $"{string.Concat(voterSets.Next.Select(Replica.NameOf))}}}";
 
     /// <summary>The kind by which a script picks a packet.</summary>
     public static string KindOf(RaftMessage message) => message switch
@@ -38,9 +38,9 @@ internal static class Rendering
             + (f.WantsEntries ? "" : " report"),
         FetchResult { Outcome: FetchOutcome.NotLeader } r => $"not leader, in {r.Epoch}{Led(r.Leader)}",
         FetchResult r => $"{r.Outcome} {r.Epoch} at {At(r.RequestedPosition)}"
-            + (r.Outcome == FetchOutcome.Items ? "" : $" to {At(r.Target)}{Of(r.TargetVoters)}")
+            + (r.Outcome == FetchOutcome.Entries ? "" : $" to {At(r.Target)}{Of(r.TargetVoters)}")
             + $" hw {r.HighWatermark}{From(r.LogStart)}" + (r.LeadershipCheck > 0 ? $" round {r.LeadershipCheck}" : "")
-            + (r.Readmit ? " readmitted" : ""),
+            + (r.GrantsVotingRights ? " readmitted" : ""),
         _ => message.ToString(),
     };
 

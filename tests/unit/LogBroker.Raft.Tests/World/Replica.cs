@@ -11,7 +11,7 @@ internal sealed class Replica(World world, NodeId id)
     private RaftCore? _core;
     private int _disks;
     private Epoch _epochInDoubt;
-    private VoterLists? _resetVoterSets;
+    private VoterSets? _resetVoterSets;
 
     public NodeId Id => id;
 
@@ -23,7 +23,7 @@ internal sealed class Replica(World world, NodeId id)
 
     public HardState? Stored { get; private set; }
 
-    public bool IsReadmitted { get; private set; } = true;
+    public bool HasVotingRights { get; private set; } = true;
 
     /// <summary>True from the loss of its disk or state store until it has a vote again.</summary>
     public bool IsWiped { get; private set; }
@@ -34,14 +34,14 @@ internal sealed class Replica(World world, NodeId id)
     /// <summary>False for a node that has no replica of the partition.</summary>
     public bool Exists { get; private set; } = true;
 
-    public long MadeFor { get; private set; } = VoterLists.NoChange;
+    public long ReassignmentId { get; private set; } = VoterSets.NoReassignment;
 
     public int Deletions { get; private set; }
 
     public Offset HighWatermarkCheckpoint { get; set; }
 
     /// <summary>The epoch markers that the state store caches (S20).</summary>
-    public IReadOnlyList<EpochRow>? CachedMarkers { get; set; }
+    public IReadOnlyList<EpochMarker>? CachedMarkers { get; set; }
 
     public bool IsUp => _core is not null;
 
@@ -91,12 +91,12 @@ internal sealed class Replica(World world, NodeId id)
     public void Start()
     {
         Log.Recover();
-        IReadOnlyList<EpochRow> markers = Log.Markers;
+        IReadOnlyList<EpochMarker> markers = Log.Markers;
 #if INJECTED
         markers = InjectedBugs.Has(20) && CachedMarkers is not null ? CachedMarkers : markers;
 #endif
         _core = new RaftCore(
-            world.Config(id, Directory, IsReadmitted) with { ReassignmentId = MadeFor },
+            world.Config(id, Directory, HasVotingRights) with { ReassignmentId = ReassignmentId },
             new RecoveredReplica(Stored, markers, Log.Start.Offset, Log.Position.Offset, HighWatermarkCheckpoint)
             {
                 EpochInDoubt = _epochInDoubt,
@@ -145,9 +145,9 @@ internal sealed class Replica(World world, NodeId id)
     public void Make(long change)
     {
         Exists = true;
-        MadeFor = Math.Max(MadeFor, change);
+        ReassignmentId = Math.Max(ReassignmentId, change);
 #if INJECTED
-        IsReadmitted = (InjectedBugs.Has(39) && world.Voters.Contains(id)) || InjectedBugs.Has(43);
+        HasVotingRights = (InjectedBugs.Has(39) && world.Voters.Contains(id)) || InjectedBugs.Has(43);
 #endif
         world.Note($"{Name} makes a replica");
         Start();
@@ -156,7 +156,7 @@ internal sealed class Replica(World world, NodeId id)
     /// <summary>R39: stores the id of a later reassignment that names this replica.</summary>
     public void StoreReassignmentId(long change)
     {
-        MadeFor = change;
+        ReassignmentId = change;
         _core?.OnKeptByReassignment(change);
     }
 
@@ -200,7 +200,7 @@ internal sealed class Replica(World world, NodeId id)
 
             if (ready.StoreVotingRights)
             {
-                (IsReadmitted, IsWiped) = (true, false);
+                (HasVotingRights, IsWiped) = (true, false);
                 Readmissions++;
                 world.Note($"{Name} is readmitted");
                 Core.VotingRightsStored();
@@ -291,7 +291,7 @@ internal sealed class Replica(World world, NodeId id)
     {
         if (ready.AppendMarker is { } marker)
         {
-            Assert.True(Stored?.Epoch >= marker.Epoch, "R2: the hard state is stored before the row");
+            Assert.True(Stored?.Epoch >= marker.Epoch, "R2: the hard state is stored before the marker");
             Log.Append(LogEntry.Of(marker));
             world.Note($"{Name} leads {marker.Epoch}: {Log}");
             Core.MarkerAppended(marker);
@@ -323,7 +323,7 @@ internal sealed class Replica(World world, NodeId id)
             {
                 List<LogEntry> entries = peer.WantsEntries ? [.. Log.EntriesAfter(peer.Position).Take(world.EntriesPerResponse)] : [];
                 FetchResult result = Core.Respond(peer, entries.Count > 0);
-                world.Send(this, peer.Node, result, result.Outcome == FetchOutcome.Items ? entries : []);
+                world.Send(this, peer.Node, result, result.Outcome == FetchOutcome.Entries ? entries : []);
             }
         }
     }
@@ -331,7 +331,7 @@ internal sealed class Replica(World world, NodeId id)
     private void LoseState()
     {
         Forget();
-        MadeFor = VoterLists.NoChange;
+        ReassignmentId = VoterSets.NoReassignment;
         if (!world.VoterSetsOf(Log.Markers[^1]).IsOnly(id))
         {
             IsWiped = true; // R23; a single voter keeps its vote (R30, R40)
@@ -348,7 +348,7 @@ internal sealed class Replica(World world, NodeId id)
 
     private void LoseVote()
     {
-        IsReadmitted = false;
+        HasVotingRights = false;
         Directory = DirectoryOf(id, ++_disks + 1);
     }
 

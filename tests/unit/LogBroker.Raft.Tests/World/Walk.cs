@@ -258,7 +258,7 @@ internal sealed class Walk
     private void DoProcess(Replica any, int dice)
     {
         bool mayWipe = _changes is null
-            ? _world.Voters.Count > 2 && _world.Voters.All(v => _world[v].IsReadmitted || v == any.Id)
+            ? _world.Voters.Count > 2 && _world.Voters.All(v => _world[v].HasVotingRights || v == any.Id)
             : _changes.AllowsWipes && _world.Replicas.All(r => !r.IsWiped || r == any);
         bool isSingleVoter = _changes is null && _world.Voters.Count == 1;
         Replica down = Pick(_world.Replicas);
@@ -335,7 +335,7 @@ internal sealed class Walk
     {
         Replica? leader = Up.Find(r => r.Core.IsLeader);
         bool hasChangeEnded = _changes is null
-            || (_world.Moves.AreFulfilled && VoterSets.AreSame([.. Up.Select(r => r.Id)], _world.Moves.Hosts)); // ChangeEnds
+            || (_world.Moves.AreFulfilled && VoterSetRules.AreSame([.. Up.Select(r => r.Id)], _world.Moves.Hosts)); // ChangeEnds
         return leader is not null && hasChangeEnded && _world.Network.Count == 0 && Up.All(r =>
             r.Core.AppendedPosition == leader.Core.AppendedPosition
             && r.Core.HighWatermark == leader.Core.End

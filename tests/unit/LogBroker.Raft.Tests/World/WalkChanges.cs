@@ -77,9 +77,9 @@ internal sealed class WalkChanges(World world, Random random, int nodesMin)
         }
         else if (node.IsUp)
         {
-            VoterLists lists = node.Core.VoterConfig;
+            VoterSets voterSets = node.Core.VoterConfig;
             node.Core.LeaderGone(node.Core.Leader);
-            node.Core.Tick(new RaftTick(false, lists.Voters.Count, random.Next(lists.Next.Count + 1)));
+            node.Core.Tick(new RaftTick(false, voterSets.Voters.Count, random.Next(voterSets.Next.Count + 1)));
         }
 
         world.Settle(node);

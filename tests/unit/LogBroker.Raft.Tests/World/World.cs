@@ -13,13 +13,13 @@ internal sealed class World
 {
     private readonly Invariants _invariants;
     private readonly List<string> _notes = [];
-    private readonly VoterLists _initialVoters;
+    private readonly VoterSets _initialVoters;
 
     /// <summary>Creates the initial voters, the initial learners, and spare nodes that have no replica yet.</summary>
     public World(IReadOnlyList<NodeId> voters, IReadOnlyList<NodeId> observers, ulong seed = 1, IReadOnlyList<NodeId>? spare = null)
     {
         Voters = voters;
-        _initialVoters = VoterLists.Of(voters);
+        _initialVoters = VoterSets.Of(voters);
         Moves = new Reassignments(this);
         Seed = seed;
         Replicas = [.. voters.Concat(observers).Concat(spare ?? []).Select(n => new Replica(this, n))];
@@ -80,17 +80,17 @@ internal sealed class World
         return world;
     }
 
-    public RaftConfig Config(NodeId self, DirectoryId directory, bool isReadmitted)
+    public RaftConfig Config(NodeId self, DirectoryId directory, bool hasVotingRights)
     {
         IReadOnlyList<NodeId> voters = Voters;
 #if INJECTED
         voters = InjectedBugs.Has(43) && !Voters.Contains(self) ? [self] : voters;
 #endif
-        return new RaftConfig(self, directory, voters, isReadmitted) { Seed = (Seed * 31) + (ulong)self.Value, EpochBumpTicks = 30 };
+        return new RaftConfig(self, directory, voters, hasVotingRights) { Seed = (Seed * 31) + (ulong)self.Value, EpochBumpTicks = 30 };
     }
 
     /// <summary>The voter sets that apply under an epoch marker (R31).</summary>
-    public VoterLists VoterSetsOf(EpochRow marker) => marker.Lists ?? _initialVoters;
+    public VoterSets VoterSetsOf(EpochMarker marker) => marker.VoterSets ?? _initialVoters;
 
     public void Note(string what)
     {

@@ -124,7 +124,7 @@ public sealed class CompactionPropertyTests
             foreach (DumpedBatch dumped in log.Dump())
             {
                 RecordBatch batch = dumped.Batch;
-                if (!batch.IsEpochRow && batch.ProducerId.IsSome)
+                if (!batch.IsEpochMarker && batch.ProducerId.IsSome)
                 {
                     last[batch.ProducerId.Value] = batch.LastSequence;
                 }

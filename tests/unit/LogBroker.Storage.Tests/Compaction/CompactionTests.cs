@@ -54,10 +54,10 @@ public sealed class CompactionTests
         log.Log.RaiseHighWatermark(half);
         CompactionResult result = log.CompactUnflushed()!;
         Assert.True(result.CleanedUpto <= half);
-        long[] left = [.. log.Dump().Where(b => !b.Batch.IsEpochRow && b.Batch.RecordsCount > 0).Select(b => b.Batch.BaseOffset.Value)];
+        long[] left = [.. log.Dump().Where(b => !b.Batch.IsEpochMarker && b.Batch.RecordsCount > 0).Select(b => b.Batch.BaseOffset.Value)];
         Assert.Contains(left, o => o >= half.Value - 20);
         Assert.Equal(log.Appended.Count(r => r.Offset >= half.Value), log.Dump()
-            .Where(b => b.Batch.BaseOffset >= half).Sum(b => b.Batch.IsEpochRow ? 0 : b.Batch.RecordsCount));
+            .Where(b => b.Batch.BaseOffset >= half).Sum(b => b.Batch.IsEpochMarker ? 0 : b.Batch.RecordsCount));
         Offset tail = new(LogVerifier.Verify(log.World.Disk, LogWorld.Directory).Last().BaseOffset.Value);
         log.Compact();
         Assert.Equal(log.Appended.Count(r => r.Offset >= tail.Value), log.Check().Count(r => r.Offset >= tail.Value));
@@ -237,16 +237,16 @@ public sealed class CompactionTests
         log.Append(("a", "3"), ("b", "3"));
         log.Roll();
         log.Compact(new KeptBatches(new HashSet<Offset> { last }, new Dictionary<ProducerId, Offset>()));
-        DumpedBatch kept = Assert.Single(log.Dump(), d => !d.Batch.IsEpochRow && d.Batch.ProducerId.IsSome);
+        DumpedBatch kept = Assert.Single(log.Dump(), d => !d.Batch.IsEpochMarker && d.Batch.ProducerId.IsSome);
         Assert.Equal((last, 2, 3, true), (kept.Batch.BaseOffset, kept.Batch.BaseSequence, kept.Batch.LastSequence, kept.Batch.IsEmpty));
         Assert.Contains(log.Dump(), d => d.Batch.IsEmpty && d.Batch.BaseOffset == first);
         log.Check();
         log.Roll();
         log.Compact(new KeptBatches(new HashSet<Offset>(), new Dictionary<ProducerId, Offset> { [new(7)] = Offset.Zero }));
-        Assert.Single(log.Dump(), d => !d.Batch.IsEpochRow && d.Batch.ProducerId.IsSome);
+        Assert.Single(log.Dump(), d => !d.Batch.IsEpochMarker && d.Batch.ProducerId.IsSome);
         log.Roll();
         log.Compact();
-        Assert.DoesNotContain(log.Dump(), d => !d.Batch.IsEpochRow && d.Batch.ProducerId.IsSome);
+        Assert.DoesNotContain(log.Dump(), d => !d.Batch.IsEpochMarker && d.Batch.ProducerId.IsSome);
         log.Check();
     }
 

@@ -36,12 +36,12 @@ public sealed class ChangingNodesTests
     {
         var node = new Node();
         DataDirectory directory = node.Start(Joining);
-        Assert.False(directory.Meta.IsFormed || directory.Meta.IsSingleNode);
-        FormedVoter[] founders = [new(new NodeId(7), new DirectoryId(Guid.NewGuid()))];
+        Assert.False(directory.Meta.IsBootstrapped || directory.Meta.IsSingleNode);
+        BootstrapVoter[] founders = [new(new NodeId(7), new DirectoryId(Guid.NewGuid()))];
         directory.Join(new ClusterId(Guid.NewGuid()), founders);
         foreach (DataDirectoryOptions options in (DataDirectoryOptions[])[Joining, OfOne, OfThree])
         {
-            Assert.Equal(founders, node.Start(options).Meta.FormedWith);
+            Assert.Equal(founders, node.Start(options).Meta.BootstrapVoters);
         }
 
         Assert.Contains("--join", node.Refusal(SingleNode), StringComparison.Ordinal);
@@ -71,7 +71,7 @@ public sealed class ChangingNodesTests
             isDone = node.Survives(++crashes, mode, () => node.Start(OfOne));
             MetaFile meta = node.Start(OfOne).Meta;
             Assert.Equal((singleNode.ClusterId, false, 1), (meta.ClusterId, meta.IsSingleNode, meta.FormatVersion));
-            Assert.Equal([new FormedVoter(Self, singleNode.DirectoryId)], meta.FormedWith);
+            Assert.Equal([new BootstrapVoter(Self, singleNode.DirectoryId)], meta.BootstrapVoters);
             Assert.Equal(singleNode.DirectoryId, meta.DirectoryId);
             Assert.Contains("start with --cluster 1@HOST:PORT", node.Refusal(SingleNode), StringComparison.Ordinal);
         }
@@ -182,7 +182,7 @@ public sealed class ChangingNodesTests
         public LogPosition Write(DataDirectory directory, PartitionId id)
         {
             PartitionLog log = OpenLog(directory, id);
-            log.Reset(new LogPosition(new Epoch(3), new Offset(50)), TestLists.Of(3));
+            log.Reset(new LogPosition(new Epoch(3), new Offset(50)), TestVoterSets.Of(3));
             Assert.Null(log.Append([TestBatches.Of(5, 100), TestBatches.Of(5, 100)], new Epoch(3), 1).Error);
             log.Close();
             return log.Bounds.Appended;

@@ -231,7 +231,7 @@ internal sealed class JournalNode : IFlushListener
         foreach (DumpedBatch dumped in LogTail.SegmentsOf(disk, PathOf(log)).SelectMany(segment => LogVerifier.Dump(disk, segment)))
         {
             Offset next = dumped.Batch.BaseOffset;
-            found.AddRange(dumped.Batch.IsEpochRow ? [] : KeyedLog.Records(dumped.Bytes, ref next));
+            found.AddRange(dumped.Batch.IsEpochMarker ? [] : KeyedLog.Records(dumped.Bytes, ref next));
         }
 
         return found;

@@ -23,7 +23,7 @@ public sealed class IdleSegmentTests
         world.NowMs += HourMs + 1;
         Assert.Equal(1, world.Log.ApplyRetention(world.NowMs));
         Assert.Equal(position.Offset, world.Log.Bounds.LogStart);
-        Assert.Equal((1 + markers) * EpochRow.Bytes, world.Log.SizeBytes);
+        Assert.Equal((1 + markers) * EpochMarker.Bytes, world.Log.SizeBytes);
         CheckIsAt(world, position, markers);
         world.Restart(LossMode.LoseUnsynced);
         CheckIsAt(world, position, markers);
@@ -36,7 +36,7 @@ public sealed class IdleSegmentTests
     {
         LogWorld world = Idle(markers: 1);
         world.Log.AdvanceLogStart(world.Log.Bounds.End);
-        Assert.Equal(2 * EpochRow.Bytes, world.Log.SizeBytes);
+        Assert.Equal(2 * EpochMarker.Bytes, world.Log.SizeBytes);
         Assert.False(world.Log.DeleteSegmentsBeforeLogStart());
     }
 
@@ -50,7 +50,7 @@ public sealed class IdleSegmentTests
         Assert.Equal(0, LogWorld.Records(slice)[0].Offset);
         slice.Dispose();
         Assert.True(world.Log.DeleteSegmentsBeforeLogStart());
-        Assert.Equal(2 * EpochRow.Bytes, world.Log.SizeBytes);
+        Assert.Equal(2 * EpochMarker.Bytes, world.Log.SizeBytes);
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class IdleSegmentTests
         Assert.True(world.Log.SizeBytes > 1_000);
         world.Flush();
         Assert.True(world.Log.DeleteSegmentsBeforeLogStart());
-        Assert.Equal(3 * EpochRow.Bytes, world.Log.SizeBytes);
+        Assert.Equal(3 * EpochMarker.Bytes, world.Log.SizeBytes);
     }
 
     [Fact]
@@ -154,10 +154,10 @@ public sealed class IdleSegmentTests
             world.Append(TestBatches.Of(5, 40, fill: i));
         }
 
-        int due = (2 * PageBytes) - EpochRow.Bytes - 20 - (int)world.Log.SizeBytes;
+        int due = (2 * PageBytes) - EpochMarker.Bytes - 20 - (int)world.Log.SizeBytes;
         world.Append(TestBatches.Of(5, 40 + ((due - TestBatches.Of(5, 40).Length) / 5)));
         world.Commit();
-        Assert.InRange(world.Log.SizeBytes, (2 * PageBytes) - (2 * EpochRow.Bytes), 2 * PageBytes);
+        Assert.InRange(world.Log.SizeBytes, (2 * PageBytes) - (2 * EpochMarker.Bytes), 2 * PageBytes);
         for (int i = 0; i < markers; i++)
         {
             world.BeginEpoch(2 + i);

@@ -68,7 +68,7 @@ public sealed class PartitionLogTests
         Assert.Equal(200, world.ReadAll().Count);
         foreach (string path in world.Disk.AllFiles.Where(f => f.EndsWith(".log", StringComparison.Ordinal)).Skip(1))
         {
-            Assert.Equal(BatchFault.None, EpochRow.TryRead(world.Disk.ReadAll(path), out EpochRow marker));
+            Assert.Equal(BatchFault.None, EpochMarker.TryRead(world.Disk.ReadAll(path), out EpochMarker marker));
             Assert.Equal(new Epoch(1), marker.Epoch);
             Assert.Contains(marker.Start.ToString(), path, StringComparison.Ordinal);
         }

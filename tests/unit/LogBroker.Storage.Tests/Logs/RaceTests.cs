@@ -200,7 +200,7 @@ public sealed class RaceTests
         world.Log.Dispose();
         world.Machine.Restart(LossMode.KeepAll, new Random(0));
         var batch = new StateBatch();
-        StoredLogStart.Put(batch, LogWorld.Id, new EpochRow(end.Epoch, end.Offset));
+        StoredLogStart.Put(batch, LogWorld.Id, new EpochMarker(end.Epoch, end.Offset));
         world.State.Write(batch, sync: true);
         world.Disk.DeleteFile(world.Disk.AllFiles.Last(f => f.EndsWith(".log", StringComparison.Ordinal)));
         world.Start();

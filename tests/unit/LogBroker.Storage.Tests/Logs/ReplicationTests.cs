@@ -14,7 +14,7 @@ public sealed class ReplicationTests
         CopyAll(leader, follower, bytesMax: 900);
         Assert.Equal(leader.Log.Bounds.Appended, follower.Log.Bounds.Appended);
         Assert.Equal(leader.Log.Epochs.Markers, follower.Log.Epochs.Markers);
-        TestLists.Check(follower.Log);
+        TestVoterSets.Check(follower.Log);
         Assert.NotEqual(leader.Log.SegmentCount, follower.Log.SegmentCount);
         leader.Commit();
         follower.Commit();
@@ -42,14 +42,14 @@ public sealed class ReplicationTests
         Assert.Equal(ErrorCode.CorruptBatch, outcome.Error!.Code);
         Assert.Equal(new LogPosition(new Epoch(3), new Offset(6)), outcome.Position);
         Assert.Equal(new LogPosition(new Epoch(3), new Offset(6)), world.Log.Bounds.Appended);
-        Assert.Equal([new EpochRow(new Epoch(1), Offset.Zero), new EpochRow(new Epoch(3), new Offset(3))], world.Log.Epochs.Markers);
+        Assert.Equal([new EpochMarker(new Epoch(1), Offset.Zero), new EpochMarker(new Epoch(3), new Offset(3))], world.Log.Epochs.Markers);
     }
 
     [Fact]
     public void R31_an_epoch_marker_without_voter_sets_is_refused_after_one_with_voter_sets()
     {
         var world = new LogWorld();
-        world.BeginEpoch(3, TestLists.Of(3));
+        world.BeginEpoch(3, TestVoterSets.Of(3));
         Assert.Contains("without voter sets", Take(world, Marker(4, 0)).Error!.Message, StringComparison.Ordinal);
         Assert.Throws<InvariantViolationException>(() => world.BeginEpoch(4));
         world.Restart(LossMode.KeepAll);
@@ -80,7 +80,7 @@ public sealed class ReplicationTests
         var leader = new LogWorld();
         for (int epoch = 1; epoch <= 12; epoch++)
         {
-            leader.BeginEpoch(epoch, TestLists.Of(epoch));
+            leader.BeginEpoch(epoch, TestVoterSets.Of(epoch));
             for (int i = 0; i < epoch % 4; i++)
             {
                 leader.Append(TestBatches.Of(1 + i, 60, fill: epoch), TestBatches.Of(2, 200, fill: i));
@@ -109,8 +109,8 @@ public sealed class ReplicationTests
 
     private static byte[] Marker(int epoch, long start)
     {
-        var marker = new byte[EpochRow.Bytes];
-        new EpochRow(new Epoch(epoch), new Offset(start)).WriteTo(marker);
+        var marker = new byte[EpochMarker.Bytes];
+        new EpochMarker(new Epoch(epoch), new Offset(start)).WriteTo(marker);
         return marker;
     }
 

@@ -54,7 +54,7 @@ public sealed class RetentionTests
         world.NowMs += HourMs + 1;
         Assert.Equal(1, world.Log.ApplyRetention(world.NowMs));
         Assert.Equal(world.Log.Bounds.End, world.Log.Bounds.LogStart);
-        Assert.Equal(EpochRow.Bytes, world.Log.SizeBytes);
+        Assert.Equal(EpochMarker.Bytes, world.Log.SizeBytes);
         world.Append(TestBatches.Of(2));
         world.Commit();
         world.Restart(LossMode.LoseUnsynced);

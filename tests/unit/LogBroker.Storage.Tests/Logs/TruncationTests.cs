@@ -43,10 +43,10 @@ public sealed class TruncationTests
         world.Append(TestBatches.Of(3));
         world.Flush();
         string file = world.Disk.AllFiles.Single(f => f.EndsWith(".log", StringComparison.Ordinal));
-        world.Disk.Corrupt(file, b => b[EpochRow.Bytes + 70] ^= 1);
+        world.Disk.Corrupt(file, b => b[EpochMarker.Bytes + 70] ^= 1);
         byte[] before = world.Disk.ReadAll(file);
         Assert.False(world.Log.Truncate(new Epoch(1), new Offset(3)));
-        Assert.Equal(EpochRow.Bytes, (world.Log.CloseReason as LogDamage)?.Position);
+        Assert.Equal(EpochMarker.Bytes, (world.Log.CloseReason as LogDamage)?.Position);
         Assert.Equal(before, world.Disk.ReadAll(file));
     }
 
@@ -55,7 +55,7 @@ public sealed class TruncationTests
     public void No_flipped_bit_in_a_header_moves_a_truncation()
     {
         int batchBytes = TestBatches.Of(3).Length;
-        int[] headers = [0, EpochRow.Bytes, EpochRow.Bytes + batchBytes, (2 * EpochRow.Bytes) + batchBytes];
+        int[] headers = [0, EpochMarker.Bytes, EpochMarker.Bytes + batchBytes, (2 * EpochMarker.Bytes) + batchBytes];
         foreach (int at in headers.SelectMany(header => Enumerable.Range(header, BatchHeader.Bytes)))
         {
             var world = new LogWorld();
@@ -199,7 +199,7 @@ public sealed class TruncationTests
         world.Commit();
         world.Restart(LossMode.LoseUnsynced);
         Assert.Equal(new LogPosition(new Epoch(5), new Offset(102)), world.Log.Bounds.Appended);
-        Assert.Equal(new EpochRow(new Epoch(4), new Offset(100)), world.Log.Epochs.Markers[0]);
+        Assert.Equal(new EpochMarker(new Epoch(4), new Offset(100)), world.Log.Epochs.Markers[0]);
     }
 
     [Fact]

@@ -164,7 +164,7 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
     public void A_read_without_verification_passes_changed_bytes_on()
     {
         byte[] appended = Commit(3, 300_000);
-        Damage(EpochRow.Bytes + 400_000);
+        Damage(EpochMarker.Bytes + 400_000);
         "damage"u8.CopyTo(appended.AsSpan(400_000));
         using LogSlice slice = ReadFirst(Verification.None).Value;
         AssertHas(appended, slice);
@@ -187,10 +187,10 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
     public void A_slice_that_is_verified_on_access_gives_out_no_byte_if_it_is_damaged(int intoBatch)
     {
         int batchBytes = Commit(40, 20_000).Length / 40;
-        Damage(EpochRow.Bytes + (20 * batchBytes) + intoBatch);
+        Damage(EpochMarker.Bytes + (20 * batchBytes) + intoBatch);
         using LogSlice slice = ReadFirst(Verification.OnAccess).Value;
         Assert.Throws<DiskReadException>(() => slice.Send(_sender.SafeHandle, 0, 1));
-        Assert.Equal(EpochRow.Bytes + (20 * batchBytes), (_log.CloseReason as LogDamage)?.Position);
+        Assert.Equal(EpochMarker.Bytes + (20 * batchBytes), (_log.CloseReason as LogDamage)?.Position);
         Assert.Throws<DiskReadException>(() => slice.CopyTo(0, new byte[1]));
         Assert.Throws<DiskReadException>(() => slice.Open().Dispose());
     }
@@ -243,7 +243,7 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
             Assert.Equal(25_000, slice.Send(_sender.SafeHandle, 0, 25_000));
         }
 
-        Damage(EpochRow.Bytes + 29_000);
+        Damage(EpochMarker.Bytes + 29_000);
         _log.Dispose();
         var closed = new ClosedLog(_env, LogWorld.Id, _root, _log.Config, nowMs: 1);
         if (hasLeader)

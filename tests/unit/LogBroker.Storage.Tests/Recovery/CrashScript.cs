@@ -112,7 +112,7 @@ internal sealed class CrashScript : IFlushListener
     public void Produce(int groups)
     {
         _epoch = Math.Max(_epoch, Log!.Epochs.Last.Value) + 1;
-        Assert.Null(Log.AppendMarker(new Epoch(_epoch), 1_000, TestLists.Of(_epoch)));
+        Assert.Null(Log.AppendMarker(new Epoch(_epoch), 1_000, TestVoterSets.Of(_epoch)));
         for (int i = 0; i < groups; i++)
         {
             var group = new List<Memory<byte>>();
@@ -161,7 +161,7 @@ internal sealed class CrashScript : IFlushListener
         Assert.True(Opening!.CloseReason is null, $"{when}: {Opening.CloseReason}");
         Assert.Null(Failure.Cause);
         Model.Check(Log!, ReadAll(), when);
-        TestLists.Check(Log!);
+        TestVoterSets.Check(Log!);
         Assert.True(TestRepair.Scrub(Log!) is null, $"{when}: a scrub reports damage");
         bool exists = _directory!.ListPartitions().Any(p => p.TopicDirectory.StartsWith("other~", StringComparison.Ordinal));
         if (Model.Topics.TryGetValue("other", out bool? due) && due is not null)

@@ -66,7 +66,7 @@ public sealed class DamageTests
             world.BeginEpoch(1);
             world.Append(Batch(1_000), Batch(2_000), Batch(3_000));
             world.Commit();
-            int at = EpochRow.Bytes + Batch(1_000).Length + (bit / 8);
+            int at = EpochMarker.Bytes + Batch(1_000).Length + (bit / 8);
             string file = world.Disk.AllFiles.Single(f => f.EndsWith(".log", StringComparison.Ordinal));
             world.Disk.Corrupt(file, bytes => bytes[at] ^= (byte)(1 << (bit % 8)));
             Result<TimestampHit?> found = world.Log.FindTimestamp(2_000, new Offset(3));
@@ -159,7 +159,7 @@ public sealed class DamageTests
             }
 
             log.RaiseHighWatermark(log.Bounds.End);
-            if (at < EpochRow.Bytes && ReadUntilError(log) is null)
+            if (at < EpochMarker.Bytes && ReadUntilError(log) is null)
             {
                 // The restated epoch marker is never served.
                 Assert.Equal(due, world.ReadAll(), new RecordComparer());

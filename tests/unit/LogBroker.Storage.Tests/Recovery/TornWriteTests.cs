@@ -126,7 +126,7 @@ public sealed class TornWriteTests
         var world = new LogWorld();
         world.BeginEpoch(1);
         start = (2 * Sector) - firstBytes;
-        int overhead = EpochRow.Bytes + Last(300).Length - 300;
+        int overhead = EpochMarker.Bytes + Last(300).Length - 300;
         world.Append(Last(start - overhead));
         world.Commit();
         Assert.Equal(start, world.Log.SizeBytes);

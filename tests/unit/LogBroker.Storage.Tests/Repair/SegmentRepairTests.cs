@@ -205,16 +205,16 @@ public sealed class SegmentRepairTests
     [Fact]
     public void Damaged_epoch_markers_need_no_source_and_keep_their_voter_sets()
     {
-        World.BeginEpoch(6, TestLists.Of(6));
+        World.BeginEpoch(6, TestVoterSets.Of(6));
         _log.Roll();
-        World.BeginEpoch(7, TestLists.Of(7));
+        World.BeginEpoch(7, TestVoterSets.Of(7));
         World.Commit();
-        EpochRow[] markers = [.. _log.Log.Epochs.Markers];
+        EpochMarker[] markers = [.. _log.Log.Epochs.Markers];
         Dictionary<string, byte[]> intact = SegmentsOf(World).ToDictionary(file => file, EntriesOf);
         foreach (string file in intact.Keys)
         {
-            long[] positions = [.. LogVerifier.Dump(World.Disk, file).Where(d => d.Batch.IsEpochRow).Select(d => d.Position)];
-            World.Disk.Corrupt(file, bytes => Array.ForEach(positions, at => bytes.AsSpan((int)at, EpochRow.Bytes).Fill(0xEE)));
+            long[] positions = [.. LogVerifier.Dump(World.Disk, file).Where(d => d.Batch.IsEpochMarker).Select(d => d.Position)];
+            World.Disk.Corrupt(file, bytes => Array.ForEach(positions, at => bytes.AsSpan((int)at, EpochMarker.Bytes).Fill(0xEE)));
         }
 
         World.Restart(LossMode.LoseUnsynced);

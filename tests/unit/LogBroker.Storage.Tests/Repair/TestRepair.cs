@@ -14,7 +14,7 @@ internal static class TestRepair
     /// <summary>The byte at which the batch with an offset begins, and its file.</summary>
     public static (string File, int Position) Find(LogWorld world, long offset) => SegmentsOf(world)
         .SelectMany(file => LogVerifier.Dump(world.Disk, file)
-            .Where(dumped => !dumped.Batch.IsEpochRow && dumped.Batch.NextOffset.Value > offset)
+            .Where(dumped => !dumped.Batch.IsEpochMarker && dumped.Batch.NextOffset.Value > offset)
             .Select(dumped => (file, (int)dumped.Position)))
         .First();
 

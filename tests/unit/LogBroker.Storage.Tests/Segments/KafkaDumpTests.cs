@@ -60,7 +60,7 @@ public sealed class KafkaDumpTests : IDisposable
         var random = new Random(5);
         for (int epoch = 1; epoch <= 3; epoch++)
         {
-            Assert.Null(log.AppendMarker(new Epoch(epoch), 1, TestLists.Of(epoch + 1)));
+            Assert.Null(log.AppendMarker(new Epoch(epoch), 1, TestVoterSets.Of(epoch + 1)));
             for (int i = 0; i < 40; i++)
             {
                 byte[] batch = TestBatches.Of(5, 150, 1_700_000_000_000 + (epoch * 10_000) + (i * 10) + random.Next(-100, 100), i);

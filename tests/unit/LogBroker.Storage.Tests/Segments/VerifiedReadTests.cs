@@ -24,7 +24,7 @@ public sealed class VerifiedReadTests
         _world.Append(batch, TestBatches.Of(100));
         _world.Commit();
         _world.Log.AdvanceLogStart(new Offset(50));
-        _world.Disk.Corrupt(FirstLog, bytes => bytes[EpochRow.Bytes + batch.Length + 100] ^= 1);
+        _world.Disk.Corrupt(FirstLog, bytes => bytes[EpochMarker.Bytes + batch.Length + 100] ^= 1);
 
         Result<LogSlice> read = _world.Log.ReadEntries(new LogPosition(new Epoch(1), Offset.Zero), 1 << 20);
         Assert.Equal(ErrorCode.PartitionQuarantined, read.Error?.Code);
@@ -74,7 +74,7 @@ public sealed class VerifiedReadTests
     {
         _world.Append(TestBatches.Of(10));
         _world.Commit();
-        _world.Disk.Corrupt(FirstLog, bytes => bytes[EpochRow.Bytes + BatchHeader.LastOffsetDeltaAt + 2] ^= 1);
+        _world.Disk.Corrupt(FirstLog, bytes => bytes[EpochMarker.Bytes + BatchHeader.LastOffsetDeltaAt + 2] ^= 1);
         Assert.Equal(ErrorCode.PartitionQuarantined, _world.Log.Read(Offset.Zero, Unlimited, 1 << 20, Unverified).Error?.Code);
     }
 
@@ -88,7 +88,7 @@ public sealed class VerifiedReadTests
         byte[] batch = TestBatches.Of(10);
         _world.Append(batch, TestBatches.Of(10), TestBatches.Of(10));
         _world.Commit();
-        _world.Disk.Corrupt(FirstLog, bytes => bytes.AsSpan(EpochRow.Bytes + batch.Length, BatchHeader.Bytes).Clear());
+        _world.Disk.Corrupt(FirstLog, bytes => bytes.AsSpan(EpochMarker.Bytes + batch.Length, BatchHeader.Bytes).Clear());
         Result<LogSlice> read = _world.Log.Read(new Offset(10), Unlimited, 1 << 20, new LogReadOptions(verification));
         Assert.Equal(ErrorCode.PartitionQuarantined, read.Error?.Code);
     }

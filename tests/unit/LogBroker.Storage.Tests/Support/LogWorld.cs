@@ -80,7 +80,7 @@ internal sealed class LogWorld : IFlushListener
         Start();
     }
 
-    public void BeginEpoch(int epoch, VoterLists? lists = null) => Assert.Null(Log.AppendMarker(new Epoch(epoch), NowMs, lists));
+    public void BeginEpoch(int epoch, VoterSets? lists = null) => Assert.Null(Log.AppendMarker(new Epoch(epoch), NowMs, lists));
 
     /// <summary>Appends batches as one group and returns the base offset.</summary>
     public Offset Append(params byte[][] batches)
@@ -141,7 +141,7 @@ internal sealed class LogWorld : IFlushListener
         {
             var batch = new RecordBatch(bytes.AsSpan(at));
             Assert.Equal(BatchFault.None, batch.Check());
-            Assert.False(batch.IsEpochRow);
+            Assert.False(batch.IsEpochMarker);
             var records = new RecordCursor(new RecordBatch(batch.Bytes));
             while (records.MoveNext())
             {

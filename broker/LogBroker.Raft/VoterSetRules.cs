@@ -3,10 +3,11 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft;
 
 /// <summary>Set operations on voters. Pure and thread-safe. Rules: docs/internals/replication.md.</summary>
-public static class VoterSets
+public static class VoterSetRules
 {
     /// <summary>True for a single voter set that holds only this node (R40).</summary>
-    public static bool IsOnly(this VoterLists lists, NodeId node) => !lists.IsJoint && lists.Voters.Count == 1 && lists.Voters[0] == node;
+    public static bool IsOnly(this VoterSets voterSets, NodeId node) =>
+        !voterSets.IsJoint && voterSets.Voters.Count == 1 && voterSets.Voters[0] == node;
 
     /// <summary>True when two lists have the same nodes, in any order.</summary>
     public static bool AreSame(IReadOnlyList<NodeId> one, IReadOnlyList<NodeId> other) =>
@@ -20,7 +21,7 @@ public static class VoterSets
     /// R33: true for a valid transition between consecutive epochs. A single voter set keeps its nodes, and may gain a new set to form a
     /// joint configuration. A joint configuration must end with just its old or its new set.
     /// </summary>
-    public static bool MayFollow(VoterLists before, VoterLists next) => before.IsJoint
+    public static bool MayFollow(VoterSets before, VoterSets next) => before.IsJoint
         ? !next.IsJoint && (AreSame(before.Voters, next.Voters) || AreSame(before.Next, next.Voters))
         : AreSame(before.Voters, next.Voters);
 }

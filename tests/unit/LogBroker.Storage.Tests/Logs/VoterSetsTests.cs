@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>R31 in the files: after any operation on a log, each epoch marker has the voter sets of its epoch.</summary>
-public sealed class VoterListsTests
+public sealed class VoterSetsTests
 {
     private const int Epochs = 9;
 
@@ -26,7 +26,7 @@ public sealed class VoterListsTests
     public void A_start_finds_the_voter_sets_in_the_checkpoint_or_in_the_files(Loss loss)
     {
         LogWorld world = Moved();
-        EpochRow[] markers = [.. world.Log.Epochs.Markers];
+        EpochMarker[] markers = [.. world.Log.Epochs.Markers];
         long bytes = world.Log.SizeBytes;
         if (loss != Loss.OrderlyEnd)
         {
@@ -35,7 +35,7 @@ public sealed class VoterListsTests
 
         if (loss == Loss.StoredLists)
         {
-            world.State.Write(new StateBatch().Delete(StateKey.Of(LogWorld.Id, StateKind.VoterLists)), sync: true);
+            world.State.Write(new StateBatch().Delete(StateKey.Of(LogWorld.Id, StateKind.VoterSets)), sync: true);
         }
         else if (loss == Loss.StateStore)
         {
@@ -61,12 +61,13 @@ public sealed class VoterListsTests
     public void S42_voter_sets_survive_the_deletion_of_the_file_with_their_epoch_marker()
     {
         var world = new LogWorld();
-        world.BeginEpoch(3, TestLists.Of(3));
+        world.BeginEpoch(3, TestVoterSets.Of(3));
         Fill(world, batches: 40);
-        world.BeginEpoch(4, TestLists.Of(4));
+        world.BeginEpoch(4, TestVoterSets.Of(4));
         world.Commit();
         world.Log.AdvanceLogStart(world.Log.Bounds.End);
-        EpochRow[] markers = [.. ((int[])[3, 4]).Select(e => new EpochRow(new Epoch(e), world.Log.Bounds.End) { Lists = TestLists.Of(e) })];
+        EpochMarker[] markers =
+            [.. ((int[])[3, 4]).Select(e => new EpochMarker(new Epoch(e), world.Log.Bounds.End) { VoterSets = TestVoterSets.Of(e) })];
         Assert.Equal(markers, world.Log.Epochs.Markers);
         Assert.Equal(markers.Sum(r => r.Length), world.Log.SizeBytes);
         world.State.Wipe();
@@ -82,17 +83,17 @@ public sealed class VoterListsTests
         world.BeginEpoch(2);
         Fill(world, batches: 2);
         Offset end = world.Log.Bounds.End;
-        world.BeginEpoch(3, TestLists.Of(3));
-        world.BeginEpoch(4, TestLists.Of(4));
+        world.BeginEpoch(3, TestVoterSets.Of(3));
+        world.BeginEpoch(4, TestVoterSets.Of(4));
         Fill(world, batches: 30);
         world.Flush();
         foreach (int epoch in (int[])[3, 2])
         {
             Assert.True(world.Log.Truncate(new Epoch(epoch), end));
-            Assert.Equal(TestLists.Of(epoch), world.Log.Epochs.LastVoters);
+            Assert.Equal(TestVoterSets.Of(epoch), world.Log.Epochs.LastVoters);
             world.Log.Close();
             world.Restart(LossMode.LoseUnsynced);
-            Assert.Equal(TestLists.Of(epoch), world.Log.Epochs.LastVoters);
+            Assert.Equal(TestVoterSets.Of(epoch), world.Log.Epochs.LastVoters);
         }
     }
 
@@ -102,12 +103,12 @@ public sealed class VoterListsTests
         var log = new KeyedLog();
         for (int epoch = 2; epoch <= 6; epoch++)
         {
-            log.World.BeginEpoch(epoch, TestLists.Of(epoch));
+            log.World.BeginEpoch(epoch, TestVoterSets.Of(epoch));
             log.Append(("key", $"of epoch {epoch}"));
             log.Roll();
         }
 
-        EpochRow[] markers = [.. log.Log.Epochs.Markers];
+        EpochMarker[] markers = [.. log.Log.Epochs.Markers];
         Assert.NotNull(log.Compact());
         log.World.State.Wipe();
         log.Restart(LossMode.LoseUnsynced);
@@ -121,15 +122,15 @@ public sealed class VoterListsTests
     public void A_reset_discards_voter_sets_that_the_leader_never_had()
     {
         var world = new LogWorld();
-        world.BeginEpoch(3, TestLists.Of(3));
+        world.BeginEpoch(3, TestVoterSets.Of(3));
         Fill(world, batches: 5);
         world.Flush();
-        world.Log.Reset(LeadersStart, lists: null);
+        world.Log.Reset(LeadersStart, voterSets: null);
         Assert.Null(world.Log.Epochs.LastVoters);
         Fill(world, batches: 1);
         world.Log.Close();
         world.Restart(LossMode.LoseUnsynced);
-        Assert.Equal([new EpochRow(LeadersStart.Epoch, LeadersStart.Offset)], world.Log.Epochs.Markers);
+        Assert.Equal([new EpochMarker(LeadersStart.Epoch, LeadersStart.Offset)], world.Log.Epochs.Markers);
     }
 
     /// <summary>An empty log at the old start would use the voters from cluster bootstrap, and could elect one of them.</summary>
@@ -143,23 +144,23 @@ public sealed class VoterListsTests
         for (bool isDone = false; !isDone;)
         {
             var world = new LogWorld();
-            world.BeginEpoch(3, TestLists.Of(3));
+            world.BeginEpoch(3, TestVoterSets.Of(3));
             Fill(world, batches: 25); // extends past the leader's log start, with other records
             world.Flush();
             LogPosition before = world.Log.Bounds.Appended;
             world.Machine.CrashAt = world.Machine.Operations + ++crashes;
-            isDone = Record.Exception(() => world.Log.Reset(LeadersStart, TestLists.Of(12))) is not SimulatedCrashException;
+            isDone = Record.Exception(() => world.Log.Reset(LeadersStart, TestVoterSets.Of(12))) is not SimulatedCrashException;
             world.Restart(mode, crashes);
             Assert.Contains(world.Log.Bounds.Appended, (LogPosition[])(isDone ? [LeadersStart] : [before, LeadersStart]));
             Assert.NotNull(world.Log.Epochs.LastVoters);
-            TestLists.Check(world.Log);
+            TestVoterSets.Check(world.Log);
 
             Fill(world, batches: 1);
             world.Flush();
             LogPosition reached = world.Log.Bounds.Appended;
             world.Restart(LossMode.LoseUnsynced);
             Assert.Equal(reached, world.Log.Bounds.Appended);
-            TestLists.Check(world.Log);
+            TestVoterSets.Check(world.Log);
         }
 
         Assert.InRange(crashes, 6, 30);
@@ -173,10 +174,10 @@ public sealed class VoterListsTests
         world.Log.AdvanceLogStart(start);
         world.Log.Dispose();
         string first = world.Disk.AllFiles.First(f => f.EndsWith(".log", StringComparison.Ordinal));
-        world.Disk.Corrupt(first, b => b[EpochRow.Bytes + 12] ^= 1);
+        world.Disk.Corrupt(first, b => b[EpochMarker.Bytes + 12] ^= 1);
         Assert.Contains(Findings(world), f => f is { Severity: VerifySeverity.Damage, Position: 0 } && f.File == first);
         PartitionLog healed = new ClosedLog(world.Env, LogWorld.Id, LogWorld.Directory, world.Config, world.NowMs).KeepIntactPrefix().Log!;
-        Assert.Equal([new EpochRow(new Epoch(7), start) { Lists = TestLists.Of(7) }], healed.Epochs.Markers);
+        Assert.Equal([new EpochMarker(new Epoch(7), start) { VoterSets = TestVoterSets.Of(7) }], healed.Epochs.Markers);
     }
 
     [Fact]
@@ -185,8 +186,8 @@ public sealed class VoterListsTests
         LogWorld world = Moved();
         RequireSound(world);
         string last = world.Disk.AllFiles.Last(f => f.EndsWith(".log", StringComparison.Ordinal));
-        EpochRow marker = EpochRow.Of(new RecordBatch(world.Disk.ReadAll(last)));
-        world.Disk.Corrupt(last, b => (marker with { Lists = marker.Lists! with { Change = 999 } }).WriteTo(b));
+        EpochMarker marker = EpochMarker.Of(new RecordBatch(world.Disk.ReadAll(last)));
+        world.Disk.Corrupt(last, b => (marker with { VoterSets = marker.VoterSets! with { ReassignmentId = 999 } }).WriteTo(b));
         Assert.Contains(Findings(world), f => f.Severity == VerifySeverity.Damage && f.Reason.Contains("other voter sets"));
         world.Restart(LossMode.KeepAll);
         Assert.Contains("other voter sets", world.Opening.CloseReason?.Reason, StringComparison.Ordinal);
@@ -198,7 +199,7 @@ public sealed class VoterListsTests
         var world = new LogWorld();
         for (int epoch = 1; epoch <= Epochs; epoch++)
         {
-            world.BeginEpoch(epoch, TestLists.Of(epoch));
+            world.BeginEpoch(epoch, TestVoterSets.Of(epoch));
             Fill(world, batches: epoch == 5 ? 0 : 7);
         }
 
