@@ -4,7 +4,7 @@ using LogBroker.Protocol.V1;
 namespace LogBroker.Archive;
 
 /// <summary>The gauges of the archived and backed-up partitions that this node leads.</summary>
-internal static class ArchiveGauges
+public static class ArchiveGauges
 {
     public static void Observe(Meter meter, NodeLeaders leaders, ChainReader reader)
     {

@@ -4,7 +4,7 @@ namespace LogBroker.Archive;
 /// Checks the store as soon as the cluster needs it, so that a wrong setting is named early. On the controller that also creates the
 /// cluster's object, which all other nodes wait for (A8 in docs/internals/archive.md).
 /// </summary>
-internal sealed class StoreCheck(ArchiveNode node) : RepeatedWork(node, "the cluster")
+public sealed class StoreCheck(ArchiveNode node) : RepeatedWork(node, "the cluster")
 {
     private volatile bool _isNeeded = node.Settings.StoresBackups;
     private volatile bool _hasPassed;

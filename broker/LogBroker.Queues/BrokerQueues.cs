@@ -4,7 +4,7 @@ using LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Queues;
 
 /// <summary>Implements <see cref="IQueues"/> by wiring up its parts. A cancelled call stops waiting, but may still take effect.</summary>
-internal sealed class BrokerQueues : IQueues
+public sealed class BrokerQueues : IQueues
 {
     private readonly QueuePlugin _plugin;
     private readonly AdminCalls _calls;

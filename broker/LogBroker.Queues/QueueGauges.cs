@@ -5,7 +5,7 @@ using QueueCounts = LogBroker.Protocol.Peer.V1.QueuePeerResponse.Types.Counts;
 namespace LogBroker.Queues;
 
 /// <summary>The gauges of the queues whose partitions this node leads. They read what each partition publishes once a second.</summary>
-internal sealed class QueueGauges(QueueNode node, QueueWorkers workers)
+public sealed class QueueGauges(QueueNode node, QueueWorkers workers)
 {
     private static readonly (string Label, Func<QueueCounts, long> Count)[] States =
     [
@@ -24,7 +24,7 @@ internal sealed class QueueGauges(QueueNode node, QueueWorkers workers)
         .Where(partition => partition.Monitor.Published is not null)
         .GroupBy(partition => partition.Key.Queue, partition => partition.Monitor.Published!);
 
-    public void Observe(Meter meter)
+    internal void Observe(Meter meter)
     {
         meter.CreateObservableGauge(
             "logbroker_queue_records", () => Queues.SelectMany(Records), null,

@@ -1,7 +1,7 @@
 namespace LogBroker.Queues;
 
 /// <summary>Attaches queues to the replicas of topics, and coordinators to those of the state topic. Thread-safe.</summary>
-internal sealed class QueuePlugin : IReplicaPlugin, IDisposable
+public sealed class QueuePlugin : IReplicaPlugin, IDisposable
 {
     private const long WaitingBytesMax = 64L * 1024 * 1024;
 
@@ -20,11 +20,11 @@ internal sealed class QueuePlugin : IReplicaPlugin, IDisposable
 
     public QueueNode Node { get; }
 
-    public QueueWorkers Workers { get; }
+    internal QueueWorkers Workers { get; }
 
     public QueueGauges Gauges { get; }
 
-    public CoordinatorHost<QueueCoordinator> Coordinators { get; }
+    internal CoordinatorHost<QueueCoordinator> Coordinators { get; }
 
     /// <summary>The controller creates the state topic with the first queue, so no other node ever requests it.</summary>
     public CoordinatorTopicPlan StateTopic => new(QueueCoordinator.Kind, Node.Settings.Partitions, Node.Settings.SegmentBytes, null);
@@ -52,7 +52,7 @@ internal sealed class QueuePlugin : IReplicaPlugin, IDisposable
     }
 
     /// <summary>Runs an action on the loop of each leader that has or needs queues.</summary>
-    public void ForEachLeader(Action<ReplicaQueues> action)
+    internal void ForEachLeader(Action<ReplicaQueues> action)
     {
         QueueCatalog queues = Node.Cluster.Queues;
         foreach (PartitionReplica replica in Node.Cluster.Hosted.Replicas.Where(static replica => replica.View.Serves))

@@ -33,7 +33,7 @@ public sealed record ArchiveSettings
     internal int BlockBytes { get; init; } = 64 * 1024;
 
     /// <summary>The most that one request downloads, unless one block is larger.</summary>
-    internal int DownloadBytesMax { get; init; } = 4 * 1024 * 1024;
+    public int DownloadBytesMax { get; init; } = 4 * 1024 * 1024;
 
     /// <summary>How many objects of an archived partition a node holds in memory.</summary>
     internal ObjectPaging Paging { get; init; } = ObjectPaging.Default;

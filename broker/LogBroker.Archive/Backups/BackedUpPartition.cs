@@ -6,7 +6,7 @@ namespace LogBroker.Archive;
 /// Attaches backups to one replica. While the replica leads, it loads a restored partition, and then keeps a backup. Until the partition is
 /// loaded it refuses all other batches. Used only from the partition's loop.
 /// </summary>
-internal sealed class BackedUpPartition(ArchiveNode node, ChainReader reader, NodeLeaders leaders, PartitionReplica replica)
+public sealed class BackedUpPartition(ArchiveNode node, ChainReader reader, NodeLeaders leaders, PartitionReplica replica)
     : IReplicaHook, IAppendCheck
 {
     private LeaderWork? _work;
@@ -14,7 +14,7 @@ internal sealed class BackedUpPartition(ArchiveNode node, ChainReader reader, No
     public Offset? Applied => (_work as BackupLeader)?.KeepsTombstonesFrom;
 
     /// <summary>True for the topics that a restore needs, and that cannot be archived.</summary>
-    public static bool HasBackups(TopicInfo topic) => topic.IsInternal
+    internal static bool HasBackups(TopicInfo topic) => topic.IsInternal
         ? topic.Id == MetadataPartition.TopicId || topic.Name is InternalTopics.Offsets or InternalTopics.QueueState
         : topic.Config.IsCompacted;
 

@@ -8,7 +8,7 @@ namespace LogBroker.Archive;
 /// Keeps a backup of a compacted partition, or of the metadata log, while this node leads it. It adds new records to the backup, and begins
 /// another when compaction has made the log much smaller than that (A18). Rules: docs/internals/archive.md.
 /// </summary>
-internal sealed class BackupLeader : LeaderWork
+public sealed class BackupLeader : LeaderWork
 {
     /// <summary>The metadata is small, and without it no object can be restored.</summary>
     private const int MetadataIntervalMs = 5_000;
@@ -34,11 +34,11 @@ internal sealed class BackupLeader : LeaderWork
     /// <summary>The highest id that the store may have or have had.</summary>
     private long _lastId;
 
-    public BackupLeader(ArchiveNode node, PartitionReplica replica)
+    internal BackupLeader(ArchiveNode node, PartitionReplica replica)
         : base(node, replica) => _uploader = new Uploader(node, replica, Wake);
 
     /// <summary>While a whole copy is under way, compaction must keep the tombstones that it has not reached. Any thread.</summary>
-    public Offset? KeepsTombstonesFrom => _state is { Target: not null } state && Failure is null ? state.Chain.End : null;
+    internal Offset? KeepsTombstonesFrom => _state is { Target: not null } state && Failure is null ? state.Chain.End : null;
 
     private PartitionLog Log => Replica.Log;
 

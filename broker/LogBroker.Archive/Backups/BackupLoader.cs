@@ -10,7 +10,7 @@ namespace LogBroker.Archive;
 /// Loads a restored compacted partition from its backup, on its leader. The records keep their offsets, and are replicated like any others.
 /// The log's end is all the progress there is, so any leader can go on. Rules: docs/internals/archive.md.
 /// </summary>
-internal sealed class BackupLoader(ArchiveNode node, ChainReader reader, PartitionReplica replica) : LeaderWork(node, replica)
+public sealed class BackupLoader(ArchiveNode node, ChainReader reader, PartitionReplica replica) : LeaderWork(node, replica)
 {
     private const int ImportTimeoutMs = 30_000;
 
@@ -18,7 +18,7 @@ internal sealed class BackupLoader(ArchiveNode node, ChainReader reader, Partiti
     private ObjectChain? _chain;
 
     /// <summary>The end that the log of a restored partition must reach before it takes other records; 0 for other partitions.</summary>
-    public static Offset LoadedEnd(PartitionReplica replica) => new(
+    internal static Offset LoadedEnd(PartitionReplica replica) => new(
         replica.Topic.Archive.Restored is { BackupClusterId.IsEmpty: false }
             ? replica.Topic.Archive.RestoredPartition(replica.Index)?.Next ?? 0
             : 0);

@@ -7,14 +7,14 @@ namespace LogBroker.Archive;
 /// The object with a cluster's topic defaults, for a restore of metadata that has none, or by 0.6.0 (A19 in docs/internals/archive.md).
 /// Calls throw the store's failures.
 /// </summary>
-internal static class StoredDefaults
+public static class StoredDefaults
 {
     private const int BytesMax = 16 * 1024;
 
     private static readonly TopicConfig BuiltIn = new();
 
     /// <summary>Writes the object unless it has these defaults, because a store may refuse to replace it.</summary>
-    public static async Task Write(ClusterStore store, ArchiveKeys keys, TopicConfig defaults)
+    internal static async Task Write(ClusterStore store, ArchiveKeys keys, TopicConfig defaults)
     {
         if (await Read(store, keys) is not { } stored || TopicConfigKeys.Differences(defaults, stored).Count > 0)
         {

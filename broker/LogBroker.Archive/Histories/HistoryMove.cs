@@ -11,7 +11,7 @@ namespace LogBroker.Archive;
 /// copied before any is deleted, so the request can be repeated after a failure. Throws the store's failures. Rule A22 in
 /// docs/internals/archive.md.
 /// </summary>
-internal sealed class HistoryMove(ArchiveNode node, ChainReader reader, ArchiveKeys kept, CancellationToken cancellation)
+public sealed class HistoryMove(ArchiveNode node, ChainReader reader, ArchiveKeys kept, CancellationToken cancellation)
 {
     /// <summary>A request begins no further object after this time, and reports how many are left.</summary>
     private const int RequestMs = 10_000;

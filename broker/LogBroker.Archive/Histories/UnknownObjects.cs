@@ -7,7 +7,7 @@ namespace LogBroker.Archive;
 /// <summary>
 /// Finds the objects below a cluster's prefix that no partition uses. They are never deleted (A15 in docs/internals/archive.md).
 /// </summary>
-internal static class UnknownObjects
+public static class UnknownObjects
 {
     private const int KeysMax = 1_000;
 
@@ -23,13 +23,13 @@ internal static class UnknownObjects
     }
 
     /// <summary>True if a key ends with the name of a start marker, of an object with records, or of a note on a backup.</summary>
-    public static bool HasValidName(string key)
+    internal static bool HasValidName(string key)
     {
         ReadOnlySpan<char> name = key.AsSpan(key.LastIndexOf('/') + 1);
         return ObjectName.Parse(name) is not null || ArchiveKeys.StartOf(name) is not null || name is ArchiveKeys.OtherHistoryName;
     }
 
-    public static async Task<StoredObject[]> Find(ArchiveNode node)
+    internal static async Task<StoredObject[]> Find(ArchiveNode node)
     {
         Func<string, bool> wasKnown = KnownKeys(node);
         List<StoredObject> suspects = [];

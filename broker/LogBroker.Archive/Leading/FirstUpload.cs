@@ -6,7 +6,7 @@ namespace LogBroker.Archive;
 /// Holds back a partition's first object until the backup of the metadata has the records by which a restore or a recovery finds that
 /// object (A26 in docs/internals/archive.md). Used by the steps of one <see cref="RepeatedWork"/>.
 /// </summary>
-internal sealed class FirstUpload(ArchiveNode node)
+public sealed class FirstUpload(ArchiveNode node)
 {
     /// <summary>The metadata is uploaded within seconds, so a longer wait is reported as a failure.</summary>
     private const int UsualWaitMsMax = 60_000;
@@ -15,7 +15,7 @@ internal sealed class FirstUpload(ArchiveNode node)
     private long _sinceMs;
 
     /// <summary>False while the upload must wait. Throws if that takes long, and throws the store's failures.</summary>
-    public async Task<bool> MayBegin()
+    internal async Task<bool> MayBegin()
     {
         if (!node.Settings.StoresBackups)
         {

@@ -4,7 +4,7 @@ using LogBroker.Protocol.V1;
 namespace LogBroker.Archive;
 
 /// <summary>A leader's work on the objects of its partition, for one leadership. Rules: docs/internals/archive.md.</summary>
-internal abstract class LeaderWork(ArchiveNode node, PartitionReplica replica) : RepeatedWork(node, replica.Name.ToString())
+public abstract class LeaderWork(ArchiveNode node, PartitionReplica replica) : RepeatedWork(node, replica.Name.ToString())
 {
     private const int DeletionsPerStep = 1_024;
     private const int ParallelDeletions = 16;
@@ -19,7 +19,7 @@ internal abstract class LeaderWork(ArchiveNode node, PartitionReplica replica) :
     public PartitionReplica Replica => replica;
 
     /// <summary>The epoch in which the leadership began.</summary>
-    public Epoch ServesSince { get; } = replica.View.ServesSince;
+    internal Epoch ServesSince { get; } = replica.View.ServesSince;
 
     protected LogHistory History { get; } = new(replica);
 

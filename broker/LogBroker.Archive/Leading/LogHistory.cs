@@ -7,7 +7,7 @@ namespace LogBroker.Archive;
 /// Decides whether objects were made from a leader's log, or from another history with the same offsets (A7 in
 /// docs/internals/archive.md). One for each leadership, which must be confirmed after the objects were listed. Reads the disk. Any thread.
 /// </summary>
-internal sealed class LogHistory(PartitionReplica replica)
+public sealed class LogHistory(PartitionReplica replica)
 {
     /// <summary>No earlier leader of this log can have uploaded more.</summary>
     private readonly Offset _inheritedEnd = replica.Log.Bounds.HighWatermark;
@@ -16,7 +16,7 @@ internal sealed class LogHistory(PartitionReplica replica)
     private volatile bool _hasFitted;
 
     /// <summary>Returns why the objects are of another history, or null. Those of a restore's source do not count.</summary>
-    public string? FindMismatch(ObjectChain chain)
+    internal string? FindMismatch(ObjectChain chain)
     {
         // One equal batch proves all before it. Compaction may have changed the last ones, so the search goes back until it can compare.
         foreach (ArchiveObject stored in chain.Ranges.Select(range => range.Object).Where(stored => !stored.IsInherited).Reverse())
@@ -40,10 +40,10 @@ internal sealed class LogHistory(PartitionReplica replica)
     }
 
     /// <summary>Called when the leader has accepted a listing, and may upload.</summary>
-    public void OnFitted() => _hasFitted = true;
+    internal void OnFitted() => _hasFitted = true;
 
     /// <summary>Compares an object's last batch with the log's. Null if the log no longer has that batch as it was appended.</summary>
-    public bool? IsOwn(ArchiveObject stored)
+    internal bool? IsOwn(ArchiveObject stored)
     {
         var last = BatchId.Of(stored.Name);
         LogBounds bounds = replica.Log.Bounds;
@@ -64,7 +64,7 @@ internal sealed class LogHistory(PartitionReplica replica)
     }
 
     /// <summary>True if a recovery continued after this batch. It loads backups without producers, so checksums differ (A21).</summary>
-    public bool WasLoadedByRecovery(BatchId last) => replica.Topic.RecoveredEnds.GetValueOrDefault(replica.Index) is { } recoveries
+    internal bool WasLoadedByRecovery(BatchId last) => replica.Topic.RecoveredEnds.GetValueOrDefault(replica.Index) is { } recoveries
         && !replica.Topic.Config.IsArchived
         && recoveries.Any(recovery => recovery.Position.Offset == last.Next && recovery.Position.Epoch > last.Epoch);
 }

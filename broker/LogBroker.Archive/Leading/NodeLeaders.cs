@@ -1,7 +1,7 @@
 namespace LogBroker.Archive;
 
 /// <summary>The work of the partitions that this node leads, in the order in which it began. Thread-safe.</summary>
-internal sealed class NodeLeaders
+public sealed class NodeLeaders
 {
     private readonly SortedDictionary<int, LeaderWork> _byReplica = [];
     private volatile LeaderWork[]? _all = [];
@@ -26,7 +26,7 @@ internal sealed class NodeLeaders
     }
 
     /// <summary>Closes one work of a replica, and starts another. Either may be null.</summary>
-    public void Replace(LeaderWork? ended, LeaderWork? begun)
+    internal void Replace(LeaderWork? ended, LeaderWork? begun)
     {
         ended?.Close();
         lock (_byReplica)

@@ -5,7 +5,7 @@ namespace LogBroker.Archive;
 
 /// <summary>The objects of a partition that its log contradicts (A22 in docs/internals/archive.md).</summary>
 /// <param name="Objects">In the order in which they are to be deleted: the contradiction shows until the last one is gone.</param>
-internal sealed record OtherHistory(IReadOnlyList<StoredObject> Objects)
+public sealed record OtherHistory(IReadOnlyList<StoredObject> Objects)
 {
     /// <summary>The prefix and the offset of a start marker that the objects need elsewhere, because the earlier ones stay.</summary>
     public (string Prefix, Offset Offset)? Start { get; init; }

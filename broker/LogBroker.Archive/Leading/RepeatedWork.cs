@@ -4,7 +4,7 @@ namespace LogBroker.Archive;
 /// Background work on the store. It runs in steps, one at a time, and pauses for longer after each failure; none ends the process (A17).
 /// Thread-safe; a subclass's state belongs to its steps, except where it says otherwise. Rules: docs/internals/archive.md.
 /// </summary>
-internal abstract class RepeatedWork(ArchiveNode node, string subject)
+public abstract class RepeatedWork(ArchiveNode node, string subject)
 {
     private const int FirstPauseMs = 250;
     private const int PauseMsMax = 30_000;
@@ -21,7 +21,7 @@ internal abstract class RepeatedWork(ArchiveNode node, string subject)
     private volatile bool _isClosed;
 
     /// <summary>Why the last step failed; null if it did not.</summary>
-    public Exception? Failure => _failure;
+    internal Exception? Failure => _failure;
 
     protected ArchiveNode Node => node;
 
@@ -41,7 +41,7 @@ internal abstract class RepeatedWork(ArchiveNode node, string subject)
     public virtual void Close() => _isClosed = true;
 
     /// <summary>Runs steps until nothing is left, now or after those that are running. It shortens the pause after a failure.</summary>
-    public void Wake()
+    internal void Wake()
     {
         lock (_lock)
         {

@@ -11,7 +11,7 @@ namespace LogBroker.Archive;
 /// <param name="directory">Has the cluster's id.</param>
 /// <param name="catchUp">Calls back once the node has all metadata that was committed at the call, or with an error.</param>
 /// <param name="index">Builds the search index for the batches of an object.</param>
-internal sealed class ArchiveNode(
+public sealed class ArchiveNode(
     ReplicaEnvironment env, ArchiveSettings settings, ClusterView cluster, ClusterFeatures features, DataDirectory directory,
     Action<Action<BrokerError?>> catchUp, Func<PartitionReplica, ReadOnlyMemory<byte>, IReadOnlyList<BuiltIndexFile>> index) : IDisposable
 {
@@ -34,31 +34,31 @@ internal sealed class ArchiveNode(
     public ClusterStore Store { get; } =
         new(env.Self, settings, cluster, directory, new StoreNotes(env.Logs, settings.Url), new ArchiveCounters(env.Metrics.Meter));
 
-    public MetadataBackup MetadataBackup => LazyInitializer.EnsureInitialized(ref field, () => new MetadataBackup(Self, Store));
+    internal MetadataBackup MetadataBackup => LazyInitializer.EnsureInitialized(ref field, () => new MetadataBackup(Self, Store));
 
     /// <summary>The bytes of objects in memory (A1).</summary>
-    public Budget Uploads { get; } = new(settings.UploadBytesMax);
+    internal Budget Uploads { get; } = new(settings.UploadBytesMax);
 
     public ArchiveCatalog Catalog => cluster.MetadataIfBootstrapped?.State.Archive ?? ArchiveCatalog.Empty;
 
     public long NowMs => Self.MonotonicMs;
 
     /// <summary>True if another node may have archived a topic without this one knowing yet (A9).</summary>
-    public bool MayMissArchives => !Self.IsStandalone && (Self.Settings.HasArchive || features.InUse.Contains(ClusterFeature.Archive));
+    internal bool MayMissArchives => !Self.IsStandalone && (Self.Settings.HasArchive || features.InUse.Contains(ClusterFeature.Archive));
 
     /// <summary>True for a failure that is reported and tried again; any other is a bug. After a stop, calls fail in many ways.</summary>
     public bool IsExpected(Exception failure) => failure is IOException || _isStopped;
 
     /// <summary>Calls back with true once the node knows of all topics that are archived now, or with false after a while.</summary>
-    public void CatchUp(Action<bool> done) => catchUp(error => done(error is null));
+    internal void CatchUp(Action<bool> done) => catchUp(error => done(error is null));
 
-    public IReadOnlyList<BuiltIndexFile> Index(PartitionReplica replica, ReadOnlyMemory<byte> batches) => index(replica, batches);
+    internal IReadOnlyList<BuiltIndexFile> Index(PartitionReplica replica, ReadOnlyMemory<byte> batches) => index(replica, batches);
 
     /// <summary>Runs work that reads the disk or computes, on the archive's own threads. A simulated broker has none.</summary>
     public async Task<T> Work<T>(Func<T> work) => _workers is null ? work() : await _workers.Run(work);
 
     /// <summary>Deletes an object, or returns why that failed.</summary>
-    public async Task<Exception?> TryDelete(string key)
+    internal async Task<Exception?> TryDelete(string key)
     {
         try
         {
@@ -72,10 +72,10 @@ internal sealed class ArchiveNode(
     }
 
     /// <summary>Completes after a time, in the caller's context.</summary>
-    public Task Delay(long ms) => Waiting.InTime(new TaskCompletionSource().Task, TimeSpan.FromMilliseconds(ms), Self.Time);
+    internal Task Delay(long ms) => Waiting.InTime(new TaskCompletionSource().Task, TimeSpan.FromMilliseconds(ms), Self.Time);
 
     /// <summary>Logs a failure, at most one a minute for all partitions. The status has all of them.</summary>
-    public void Report(string subject, Exception failure)
+    internal void Report(string subject, Exception failure)
     {
         long nextMs = Volatile.Read(ref _nextLogMs);
         if (_isStopped || NowMs < nextMs || Interlocked.CompareExchange(ref _nextLogMs, NowMs + LogIntervalMs, nextMs) != nextMs)
@@ -98,7 +98,7 @@ internal sealed class ArchiveNode(
     }
 
     /// <summary>The error for a client. Neither code lets a consumer skip records (A9).</summary>
-    public BrokerError ErrorOf(TopicPartition partition, Exception failure)
+    internal BrokerError ErrorOf(TopicPartition partition, Exception failure)
     {
         Report(partition.ToString(), failure);
         return failure is ArchiveDamageException damage

@@ -7,7 +7,7 @@ namespace LogBroker.Archive;
 /// The node's store, used only while it has the object that identifies it as this cluster's (A8). Counts all requests. Calls throw
 /// <see cref="IOException"/>. Thread-safe. Rules: docs/internals/archive.md.
 /// </summary>
-internal sealed class ClusterStore(
+public sealed class ClusterStore(
     LocalNode self, ArchiveSettings settings, ClusterView cluster, DataDirectory directory, StoreNotes notes, ArchiveCounters counters)
     : IObjectListing, IDisposable
 {
@@ -28,7 +28,7 @@ internal sealed class ClusterStore(
 
     public ArchiveKeys Keys => new(directory.Meta.ClusterId);
 
-    public StoreNotes Notes => notes;
+    internal StoreNotes Notes => notes;
 
     public ObjectPaging Paging => settings.Paging;
 
@@ -46,7 +46,7 @@ internal sealed class ClusterStore(
     private IObjectStore Store => Volatile.Read(ref _store)!;
 
     /// <summary>Sets the id that the metadata names, for a recovery, during which the node has not opened its metadata log.</summary>
-    public void Expect(Guid id) => _recoveredId = new StoreId(id);
+    internal void Expect(Guid id) => _recoveredId = new StoreId(id);
 
     /// <summary>Returns the store's id. Makes requests only at first, after a failure, and if the metadata names another.</summary>
     public async Task<Guid> Connect()
@@ -70,7 +70,7 @@ internal sealed class ClusterStore(
         return await check;
     }
 
-    public async Task Put(string key, ReadOnlyMemory<byte> content)
+    internal async Task Put(string key, ReadOnlyMemory<byte> content)
     {
         await Connect();
         await CheckMounted();
@@ -86,7 +86,7 @@ internal sealed class ClusterStore(
 
     /// <summary>Fills the destination from a position, or throws. A missing object throws <see cref="ObjectNotFoundException"/>.</summary>
     /// <returns>The number of bytes; fewer only if the object is shorter than it should be.</returns>
-    public async Task<int> Read(string key, long position, Memory<byte> destination)
+    internal async Task<int> Read(string key, long position, Memory<byte> destination)
     {
         await Connect();
         try
@@ -110,7 +110,7 @@ internal sealed class ClusterStore(
         return true;
     });
 
-    public Task Delete(string key) => _calls.Run(async () =>
+    internal Task Delete(string key) => _calls.Run(async () =>
     {
         await Connect();
         await Count("delete", Store.Delete(key, _stop.Token));

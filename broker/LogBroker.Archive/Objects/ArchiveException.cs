@@ -3,23 +3,23 @@ using LogBroker.Protocol;
 namespace LogBroker.Archive;
 
 /// <summary>Work on the archive cannot go on now. Like a failure of the store, it is reported and tried again.</summary>
-internal class ArchiveException(string message) : IOException(message);
+public class ArchiveException(string message) : IOException(message);
 
 /// <summary>Offsets that the archive should have are missing, or their object is damaged (A11 in docs/internals/archive.md).</summary>
-internal sealed class ArchiveDamageException(Offset from, Offset until, string key, string problem)
+public sealed class ArchiveDamageException(Offset from, Offset until, string key, string problem)
     : ArchiveException($"offsets {from} to {until - 1} cannot be read from the archive: {(key.Length > 0 ? $"in {key}, " : "")}{problem}")
 {
-    public Offset From => from;
+    internal Offset From => from;
 
-    public Offset Until => until;
+    internal Offset Until => until;
 
     /// <summary>Empty if no object has the offsets.</summary>
-    public string Key => key;
+    internal string Key => key;
 
-    public string Problem => problem;
+    internal string Problem => problem;
 
-    public static ArchiveDamageException Hole(Offset from, Offset until) => new(from, until, "", "no object has them");
+    internal static ArchiveDamageException Hole(Offset from, Offset until) => new(from, until, "", "no object has them");
 
-    public static ArchiveDamageException In(ArchiveObject stored, string problem) =>
+    internal static ArchiveDamageException In(ArchiveObject stored, string problem) =>
         new(stored.Name.First, stored.Until, stored.Key, problem);
 }

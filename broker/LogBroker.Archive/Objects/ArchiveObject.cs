@@ -7,7 +7,7 @@ namespace LogBroker.Archive;
 /// <param name="Key">Its key; that of a page's last object; empty for skipped offsets.</param>
 /// <param name="Name">The last part of its key. A page has the name that one object with all its records would have.</param>
 /// <param name="Bytes">Its size.</param>
-internal sealed record ArchiveObject(PartitionId Partition, string Key, ObjectName Name, long Bytes)
+public sealed record ArchiveObject(PartitionId Partition, string Key, ObjectName Name, long Bytes)
 {
     /// <summary>The offset up to which it counts. A cluster that was restored from may have gone on after that (A19).</summary>
     public Offset Until { get; init; } = Name.Next;
@@ -29,12 +29,12 @@ internal sealed record ArchiveObject(PartitionId Partition, string Key, ObjectNa
     public ReadOnlySpan<char> Prefix => Key.AsSpan(0, Key.LastIndexOf('/') + 1);
 
     /// <summary>Offsets without records (A20).</summary>
-    public static ArchiveObject Gap(PartitionId partition, Offset from, Offset until, Epoch epoch) =>
+    internal static ArchiveObject Gap(PartitionId partition, Offset from, Offset until, Epoch epoch) =>
         new(partition, "", new ObjectName(from, until, epoch, 0, 0, 0, 0), 0) { IsInherited = true, IsReadOnly = true, Objects = 0 };
 }
 
 /// <summary>The offsets that are read from one object. Those before them are deleted, or read from another.</summary>
-internal readonly record struct ArchiveRange(Offset From, ArchiveObject Object)
+public readonly record struct ArchiveRange(Offset From, ArchiveObject Object)
 {
     public Offset Until => Object.Until;
 

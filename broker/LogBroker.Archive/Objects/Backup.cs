@@ -9,7 +9,7 @@ namespace LogBroker.Archive;
 /// <param name="Id">The time at which it was begun, or more if an earlier one has that id.</param>
 /// <param name="Chain">Its objects.</param>
 /// <param name="Objects">Everything below its prefix.</param>
-internal sealed record Backup(long Id, ObjectChain Chain, IReadOnlyList<StoredObject> Objects)
+public sealed record Backup(long Id, ObjectChain Chain, IReadOnlyList<StoredObject> Objects)
 {
     /// <summary>
     /// The objects up to the last one at which the backup may end (A18 in docs/internals/archive.md); null if there is none yet.
@@ -21,7 +21,7 @@ internal sealed record Backup(long Id, ObjectChain Chain, IReadOnlyList<StoredOb
         Objects.Any(stored => stored.Key.EndsWith("/" + ArchiveKeys.OtherHistoryName, StringComparison.Ordinal));
 
     /// <summary>Lists a partition's backups, oldest first.</summary>
-    public static async Task<List<Backup>> List(IObjectListing store, ArchiveKeys keys, PartitionId partition)
+    internal static async Task<List<Backup>> List(IObjectListing store, ArchiveKeys keys, PartitionId partition)
     {
         string prefix = keys.Backups(partition);
         return
@@ -52,7 +52,7 @@ internal sealed record Backup(long Id, ObjectChain Chain, IReadOnlyList<StoredOb
     }
 
     /// <summary>Reads the listing of one backup.</summary>
-    public static Backup Of(PartitionId partition, long id, string prefix, StoredObject[] objects)
+    internal static Backup Of(PartitionId partition, long id, string prefix, StoredObject[] objects)
     {
         var chain = ObjectChain.Of(partition, prefix, objects);
         Offset unbroken = chain.FirstMissing(chain.Start);

@@ -3,7 +3,7 @@ using LogBroker.Storage;
 namespace LogBroker.Archive;
 
 /// <summary>Lists a store. The names alone tell what it has of a partition. Calls throw <see cref="IOException"/>.</summary>
-internal interface IObjectListing
+public interface IObjectListing
 {
     /// <summary>How the objects of an archived partition are summarized.</summary>
     ObjectPaging Paging { get; }
@@ -13,7 +13,7 @@ internal interface IObjectListing
 }
 
 /// <summary>Listings that are short enough to keep in memory.</summary>
-internal static class ObjectListings
+public static class ObjectListings
 {
     /// <summary>Returns the first objects below a prefix, by default all, in order of their keys.</summary>
     public static async Task<IReadOnlyList<StoredObject>> List(
@@ -29,7 +29,7 @@ internal static class ObjectListings
     }
 
     /// <summary>Returns the objects that a page stands for, as the store has them now. Some may be gone, and others cover them.</summary>
-    public static async Task<ArchiveObject[]> List(this IObjectListing store, ArchiveObject page)
+    internal static async Task<ArchiveObject[]> List(this IObjectListing store, ArchiveObject page)
     {
         string prefix = page.Prefix.ToString();
         var range = new KeyRange(ArchiveKeys.Before(prefix, page.Name.First), page.Key);

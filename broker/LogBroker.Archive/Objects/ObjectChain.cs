@@ -8,7 +8,7 @@ namespace LogBroker.Archive;
 /// The objects of one partition as a log: which one serves each offset from the start on, and which ones are not needed. Objects may
 /// overlap, and offsets may be missing. In a long archive most entries are pages (A23). Immutable. Rules: docs/internals/archive.md.
 /// </summary>
-internal sealed record ObjectChain
+public sealed record ObjectChain
 {
     private ObjectChain(Offset start, IEnumerable<ArchiveObject> objects, IEnumerable<(Offset Offset, string Key)> starts)
     {
@@ -86,11 +86,11 @@ internal sealed record ObjectChain
     /// <summary>The objects and pages that serve no offset.</summary>
     private ImmutableList<ArchiveObject> Unused { get; init; }
 
-    public static ObjectChain Of(IEnumerable<ArchiveObject> objects, IEnumerable<(Offset Offset, string Key)> starts) =>
+    internal static ObjectChain Of(IEnumerable<ArchiveObject> objects, IEnumerable<(Offset Offset, string Key)> starts) =>
         new(Offset.Zero, objects, starts);
 
     /// <summary>Reads the listing of a backup, which gets no pages. Other names are ignored.</summary>
-    public static ObjectChain Of(PartitionId partition, string prefix, IEnumerable<StoredObject> listing)
+    internal static ObjectChain Of(PartitionId partition, string prefix, IEnumerable<StoredObject> listing)
     {
         List<ArchiveObject> objects = [];
         List<(Offset, string)> starts = [];
@@ -112,7 +112,7 @@ internal sealed record ObjectChain
     /// <summary>Adds an upload. Unless it fills a hole, the work does not depend on the length of the chain.</summary>
     /// <param name="stored">The object.</param>
     /// <param name="paging">Null to make no pages.</param>
-    public ObjectChain With(ArchiveObject stored, ObjectPaging? paging = null)
+    internal ObjectChain With(ArchiveObject stored, ObjectPaging? paging = null)
     {
         if (stored.Name.First == End)
         {
@@ -146,9 +146,9 @@ internal sealed record ObjectChain
         return new(StartMin, Objects.Where(o => o.Key != stored.Key).Append(stored), Markers);
     }
 
-    public ObjectChain WithStart(Offset start, string key) => new(StartMin, Objects, Markers.Append((start, key)));
+    internal ObjectChain WithStart(Offset start, string key) => new(StartMin, Objects, Markers.Append((start, key)));
 
-    public ObjectChain Without(IReadOnlySet<string> keys)
+    internal ObjectChain Without(IReadOnlySet<string> keys)
     {
         (Offset, string)[] starts = [.. Markers.Where(stored => !keys.Contains(stored.Key))];
         ImmutableList<string> garbage = Garbage.RemoveAll(keys.Contains);
@@ -161,7 +161,7 @@ internal sealed record ObjectChain
     }
 
     /// <summary>Replaces a page by its objects.</summary>
-    public ObjectChain Opened(ArchiveObject page, IEnumerable<ArchiveObject> objects)
+    internal ObjectChain Opened(ArchiveObject page, IEnumerable<ArchiveObject> objects)
     {
         // An object that is there twice would cover itself.
         IEnumerable<ArchiveObject> all = Objects.Where(stored => !ReferenceEquals(stored, page)).Concat(objects);
@@ -169,7 +169,7 @@ internal sealed record ObjectChain
     }
 
     /// <summary>Folds objects into pages again, except the first ones from an offset on, and those before.</summary>
-    public ObjectChain Folded(ObjectPaging paging, Offset from)
+    internal ObjectChain Folded(ObjectPaging paging, Offset from)
     {
         List<ArchiveRange> ranges = [];
         int skipped = IndexAfter(from);
@@ -182,17 +182,17 @@ internal sealed record ObjectChain
     }
 
     /// <summary>Replaces the start markers, and this cluster's objects that begin at or after an offset, by a listing of them.</summary>
-    public ObjectChain ContinuedBy(Offset from, ObjectChain listed) =>
+    internal ObjectChain ContinuedBy(Offset from, ObjectChain listed) =>
         new(StartMin, Objects.Where(o => o.IsInherited || o.Name.First < from).Concat(listed.Objects), listed.Markers);
 
     /// <summary>Only the objects of a backup that end at or before an offset.</summary>
-    public ObjectChain UpTo(Offset end) => new(StartMin, Objects.Where(o => o.Until <= end), Markers);
+    internal ObjectChain UpTo(Offset end) => new(StartMin, Objects.Where(o => o.Until <= end), Markers);
 
     /// <summary>Puts another cluster's objects in front (A19).</summary>
     /// <param name="earlier">That cluster's objects, as far as they were restored.</param>
     /// <param name="gap">The offsets that the restore has skipped; they begin where those objects end.</param>
     /// <param name="isReadOnly">False if that cluster was taken over.</param>
-    public ObjectChain After(ObjectChain earlier, ArchiveObject gap, bool isReadOnly)
+    internal ObjectChain After(ObjectChain earlier, ArchiveObject gap, bool isReadOnly)
     {
         Offset end = gap.Name.First;
         IEnumerable<ArchiveObject> inherited = earlier.Objects.Select(o => o with { IsInherited = true, IsReadOnly = isReadOnly });
@@ -205,10 +205,10 @@ internal sealed record ObjectChain
     }
 
     /// <summary>Moves the start forward without an object that says so.</summary>
-    public ObjectChain From(Offset start) => start > StartMin ? new(start, Objects, Markers) : this;
+    internal ObjectChain From(Offset start) => start > StartMin ? new(start, Objects, Markers) : this;
 
     /// <summary>The index in <see cref="Ranges"/> of the first range that ends after an offset; their count if there is none.</summary>
-    public int IndexAfter(Offset offset)
+    internal int IndexAfter(Offset offset)
     {
         int low = 0;
         for (int high = Ranges.Count; low < high;)
@@ -221,14 +221,14 @@ internal sealed record ObjectChain
     }
 
     /// <summary>The range that has an offset, which may be that of a page; or null.</summary>
-    public ArchiveRange? Find(Offset offset)
+    internal ArchiveRange? Find(Offset offset)
     {
         int at = IndexAfter(offset);
         return at < Ranges.Count && Ranges[at].From <= offset ? Ranges[at] : null;
     }
 
     /// <summary>The first offset from this one on that is neither deleted nor in an object.</summary>
-    public Offset FirstMissing(Offset from)
+    internal Offset FirstMissing(Offset from)
     {
         Offset missing = Offset.Max(from, Start);
         if (missing >= UnbrokenFrom)

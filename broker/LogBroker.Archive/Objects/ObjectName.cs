@@ -11,7 +11,7 @@ namespace LogBroker.Archive;
 /// <param name="TimestampMsMax">The largest timestamp of its records, at least 0.</param>
 /// <param name="AppendedMs">A time by which all its records had been appended.</param>
 /// <param name="TrailerCrc">The checksum of its trailer, which has those of its blocks: one name has one content (A4).</param>
-internal readonly record struct ObjectName(
+public readonly record struct ObjectName(
     Offset First, Offset Next, Epoch LastEpoch, uint LastCrc, long TimestampMsMax, long AppendedMs, uint TrailerCrc)
 {
     private const string Whole = ".log";
@@ -22,7 +22,7 @@ internal readonly record struct ObjectName(
     public bool IsPart { get; init; }
 
     /// <summary>Returns null for a name that no release writes.</summary>
-    public static ObjectName? Parse(ReadOnlySpan<char> text)
+    internal static ObjectName? Parse(ReadOnlySpan<char> text)
     {
         bool isPart = text.EndsWith(Part);
         Span<Range> fields = stackalloc Range[Fields + 1];
@@ -40,7 +40,7 @@ internal readonly record struct ObjectName(
     }
 
     /// <summary>The value of <see cref="LastCrc"/> for a batch; it is the same on all replicas, or 0.</summary>
-    public static uint CrcOf(RecordBatch batch) => batch.IsCompacted ? 0 : batch.Crc;
+    internal static uint CrcOf(RecordBatch batch) => batch.IsCompacted ? 0 : batch.Crc;
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,

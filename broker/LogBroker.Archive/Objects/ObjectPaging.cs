@@ -3,15 +3,15 @@ namespace LogBroker.Archive;
 /// <summary>Folds the objects of a chain into pages, except its first and last ones (A23 in docs/internals/archive.md). Pure.</summary>
 /// <param name="PageObjects">The most objects in a page.</param>
 /// <param name="KeptObjects">The objects that stay unfolded at each end, for retention and for uploads; at least 1.</param>
-internal sealed record ObjectPaging(int PageObjects, int KeptObjects)
+public sealed record ObjectPaging(int PageObjects, int KeptObjects)
 {
-    public static ObjectPaging Default { get; } = new(PageObjects: 256, KeptObjects: 16);
+    internal static ObjectPaging Default { get; } = new(PageObjects: 256, KeptObjects: 16);
 
     /// <summary>Appends a range, and folds the one that is no longer among the last.</summary>
     /// <param name="ranges">The ranges so far.</param>
     /// <param name="next">The next range.</param>
     /// <param name="skipped">The number of ranges before those that count as the first.</param>
-    public void Append(IList<ArchiveRange> ranges, ArchiveRange next, int skipped = 0)
+    internal void Append(IList<ArchiveRange> ranges, ArchiveRange next, int skipped = 0)
     {
         ranges.Add(next);
         int index = ranges.Count - 1 - KeptObjects;

@@ -5,7 +5,7 @@ using LogBroker.Storage;
 namespace LogBroker.Archive;
 
 /// <summary>Reads batches from objects through the node's caches, and reads ahead. Thread-safe. Rules: docs/internals/archive.md.</summary>
-internal sealed class ChainReader(ArchiveNode node)
+public sealed class ChainReader(ArchiveNode node)
 {
     /// <summary>The downloads that are kept ahead of a reader, once it has shown that it goes on.</summary>
     private const int ReadAheadMax = 16;
@@ -20,10 +20,10 @@ internal sealed class ChainReader(ArchiveNode node)
     private readonly DownloadCache _downloads = new(node);
     private volatile Task _retry = Task.CompletedTask;
 
-    public long CachedBytes => _downloads.Bytes;
+    internal long CachedBytes => _downloads.Bytes;
 
     /// <summary>Reads at least one batch without waiting. Later batches end at the limit. Exactly one part of the result is set.</summary>
-    public (LogSlice? Slice, Exception? Failure, Task? Pending) TryRead(
+    internal (LogSlice? Slice, Exception? Failure, Task? Pending) TryRead(
         ObjectChain chain, Offset from, Offset limit, int bytesMax, bool skipsAborted)
     {
         ArchiveObject? page = PageOf(chain, from);
@@ -96,7 +96,7 @@ internal sealed class ChainReader(ArchiveNode node)
     }
 
     /// <summary>Returns the objects of a page's range, or throws.</summary>
-    public async Task<ObjectChain> Open(ArchiveRange page)
+    internal async Task<ObjectChain> Open(ArchiveRange page)
     {
         CacheEntry<ObjectChain>? entry;
         while ((entry = _pages.Get(page.Object)) is null)
@@ -109,14 +109,14 @@ internal sealed class ChainReader(ArchiveNode node)
     }
 
     /// <summary>Returns the range that has an offset, which is never that of a page; or null. Throws the store's failures.</summary>
-    public async Task<ArchiveRange?> Find(ObjectChain chain, Offset offset)
+    internal async Task<ArchiveRange?> Find(ObjectChain chain, Offset offset)
     {
         ArchiveRange? range = chain.Find(offset);
         return range is { Object.IsPage: true } page ? (await Open(page)).Find(offset) : range;
     }
 
     /// <summary>Returns an object's trailer, or throws.</summary>
-    public async Task<ObjectLayout> LayoutOf(ArchiveObject stored)
+    internal async Task<ObjectLayout> LayoutOf(ArchiveObject stored)
     {
         CacheEntry<ObjectLayout> entry = _layouts.Get(stored);
         await entry.Done;

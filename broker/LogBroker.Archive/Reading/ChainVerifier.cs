@@ -6,7 +6,7 @@ using LogBroker.Storage;
 namespace LogBroker.Archive;
 
 /// <summary>Checks the objects of a partition against their names and checksums, without the caches. Throws the store's failures.</summary>
-internal sealed class ChainVerifier(ArchiveNode node, ChainReader reader, bool readsRecords, CancellationToken cancellation)
+public sealed class ChainVerifier(ArchiveNode node, ChainReader reader, bool readsRecords, CancellationToken cancellation)
 {
     private const int FaultsMax = 1_000;
 

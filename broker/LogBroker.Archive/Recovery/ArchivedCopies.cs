@@ -7,7 +7,7 @@ namespace LogBroker.Archive;
 /// Reads copies of a replica's damaged batches from the archive (R70 in docs/internals/replication.md). A restored copy can reuse epochs,
 /// so the objects count only up to a batch that has the same checksum in the replica (A7). Throws the store's failures. Not thread-safe.
 /// </summary>
-internal sealed class ArchivedCopies(RecoveryStore store, PartitionInfo partition, ICopySource replica)
+public sealed class ArchivedCopies(RecoveryStore store, PartitionInfo partition, ICopySource replica)
 {
     private ObjectChain? _chain;
     private Offset _sameUntil = Offset.Zero;

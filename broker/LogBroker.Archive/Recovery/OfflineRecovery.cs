@@ -100,7 +100,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
     }
 
     /// <summary>True if these nodes are a majority of each voter set, so that one of them has every committed record.</summary>
-    internal static bool AreMajority<T>(IReadOnlyCollection<T> nodes, IReadOnlyCollection<T> voters, IReadOnlyCollection<T> nextVoters) =>
+    public static bool AreMajority<T>(IReadOnlyCollection<T> nodes, IReadOnlyCollection<T> voters, IReadOnlyCollection<T> nextVoters) =>
         2 * voters.Count(nodes.Contains) > voters.Count
         && (nextVoters.Count == 0 || 2 * nextVoters.Count(nodes.Contains) > nextVoters.Count);
 

@@ -7,7 +7,7 @@ namespace LogBroker.Archive;
 /// The store as a recovery reads it, without a running replica (A21 in docs/internals/archive.md). Calls throw <see cref="IOException"/>,
 /// also as soon as the node is asked to stop. Stateless.
 /// </summary>
-internal sealed class RecoveryStore(ArchiveNode node, ChainReader reader, ChangeLock changes)
+public sealed class RecoveryStore(ArchiveNode node, ChainReader reader, ChangeLock changes)
 {
     private static readonly TimeSpan StopCheckInterval = TimeSpan.FromMilliseconds(200);
 
@@ -31,15 +31,15 @@ internal sealed class RecoveryStore(ArchiveNode node, ChainReader reader, Change
         UnlessStopping(StoredLog.Find(node.Store, node.Store.Keys, catalog, partition, node.Settings.StoresBackups));
 
     /// <summary>Lists an archived partition, by this node's metadata.</summary>
-    public Task<ObjectChain> ListArchived(PartitionInfo partition) =>
+    internal Task<ObjectChain> ListArchived(PartitionInfo partition) =>
         UnlessStopping(TieredListing.List(node.Store, node.Store.Keys, node.Catalog, partition.Topic, partition.Index));
 
     /// <summary>Reads at least one batch, as it was in the log. Later ones end at a limit.</summary>
-    public Task<LogSlice> ReadUnchanged(ObjectChain chain, Offset from, Offset limit) =>
+    internal Task<LogSlice> ReadUnchanged(ObjectChain chain, Offset from, Offset limit) =>
         UnlessStopping(reader.Read(chain, from, limit, node.Settings.DownloadBytesMax, skipsAborted: false));
 
     /// <inheritdoc cref="ArchiveNode.Work"/>
-    public Task<T> Work<T>(Func<T> work) => node.Work(work);
+    internal Task<T> Work<T>(Func<T> work) => node.Work(work);
 
     /// <summary>Lists a backup again, as far as it was found.</summary>
     public async Task<ObjectChain> ListBackup(PartitionId partition, long backupId, Offset end)

@@ -5,7 +5,7 @@ namespace LogBroker.Archive;
 /// <summary>What the store has of a partition, which a recovery counts as one more survivor (A21 in docs/internals/archive.md).</summary>
 /// <param name="Chain">The objects.</param>
 /// <param name="BackupId">The backup that they form; 0 for an archived partition.</param>
-internal sealed record StoredLog(ObjectChain Chain, long BackupId)
+public sealed record StoredLog(ObjectChain Chain, long BackupId)
 {
     private const int ParallelListings = 32;
 
@@ -18,7 +18,7 @@ internal sealed record StoredLog(ObjectChain Chain, long BackupId)
     /// <param name="catalog">Its metadata.</param>
     /// <param name="partition">The partition, as that metadata has it.</param>
     /// <param name="hasBackups">False if the cluster stores no backups.</param>
-    public static async Task<StoredLog?> Find(
+    internal static async Task<StoredLog?> Find(
         IObjectListing store, ArchiveKeys keys, ArchiveCatalog catalog, PartitionInfo partition, bool hasBackups)
     {
         if (partition.Topic.Config.IsArchived)

@@ -9,7 +9,7 @@ namespace LogBroker.Archive;
 /// leader that has not heard of the record may still upload, and then commits that the removal is finished. Each new controller repeats
 /// the unfinished ones. Rules A15 and A25 in docs/internals/archive.md.
 /// </summary>
-internal sealed class ArchivePurger(ArchiveNode node, Controller controller, NodeLeaders leaders) : RepeatedWork(node, "deleted topics")
+public sealed class ArchivePurger(ArchiveNode node, Controller controller, NodeLeaders leaders) : RepeatedWork(node, "deleted topics")
 {
     private const int ParallelDeletions = 16;
     private const int ObjectsPerListing = 4_000;

@@ -5,7 +5,7 @@ namespace LogBroker.Archive;
 
 /// <summary>Gets partitions recorded as archived: leaders ask the controller, which commits the record (A6). Thread-safe.</summary>
 /// <remarks>Rule numbers refer to docs/internals/archive.md.</remarks>
-internal sealed class ArchivedRecords(ArchiveNode node, Controller controller)
+public sealed class ArchivedRecords(ArchiveNode node, Controller controller)
 {
     /// <summary>Keeps a request well within one metadata record.</summary>
     private const int PartitionsMax = 5_000;

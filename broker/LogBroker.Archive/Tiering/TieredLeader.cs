@@ -8,7 +8,7 @@ namespace LogBroker.Archive;
 /// The leader's work on an archived partition: it lists the objects, stores the start, uploads, and deletes what is not needed. Created on
 /// the partition's loop, once the node's metadata is current. Rules: docs/internals/archive.md.
 /// </summary>
-internal sealed class TieredLeader : LeaderWork
+public sealed class TieredLeader : LeaderWork
 {
     /// <summary>A reader makes it list again at most this often.</summary>
     private const int RelistMs = 1_000;
@@ -36,7 +36,7 @@ internal sealed class TieredLeader : LeaderWork
     private volatile bool _mustMakeRoom;
     private long _retentionStart;
 
-    public TieredLeader(ArchiveNode node, PartitionReplica replica)
+    internal TieredLeader(ArchiveNode node, PartitionReplica replica)
         : base(node, replica)
     {
         _uploader = new Uploader(node, replica, Wake);
@@ -45,14 +45,14 @@ internal sealed class TieredLeader : LeaderWork
         Generation = replica.Topic.Archive.Generation;
     }
 
-    public long Generation { get; }
+    internal long Generation { get; }
 
     /// <summary>The objects; null until they are listed in the store that the metadata names.</summary>
-    public ObjectChain? Chain =>
+    internal ObjectChain? Chain =>
         _listing is { } listing && listing.StoreId == (Node.Catalog.StoreId ?? listing.StoreId) ? listing.Chain : null;
 
     /// <summary>The store to name in the metadata, once it has all that another replica may lack (A6); null before and after.</summary>
-    public Guid? StoreToRecord => !IsRecorded && _listing is { Fits: true, Chain: var chain } listing && chain.End > Offset.Zero
+    internal Guid? StoreToRecord => !IsRecorded && _listing is { Fits: true, Chain: var chain } listing && chain.End > Offset.Zero
         && chain.FirstMissing(chain.Start) >= _archivedAt && Replica.LogStart.PendingDeletionCount == 0
         && chain.Start >= Replica.Log.DeletedBefore
             ? listing.StoreId
@@ -98,7 +98,7 @@ internal sealed class TieredLeader : LeaderWork
             : null;
 
     /// <summary>Returns a task that completes after the next listing or failure; null if the last listing is recent. Any thread.</summary>
-    public Task? RequestListing()
+    internal Task? RequestListing()
     {
         if (!_mustList && !_mustListEnd && Chain is not null && _listing!.WasRecorded && Node.NowMs - _listing.AtMs < RelistMs)
         {
@@ -112,7 +112,7 @@ internal sealed class TieredLeader : LeaderWork
     }
 
     /// <summary>Stores a start, and confirms that every later leader will list it (A14). False after a timeout. Any thread.</summary>
-    public async Task<bool> StoreStart(Offset start)
+    internal async Task<bool> StoreStart(Offset start)
     {
         Task stored = _requests.Add(start);
         Wake();
@@ -122,11 +122,11 @@ internal sealed class TieredLeader : LeaderWork
     }
 
     /// <summary>See <see cref="IArchivedLog.RetentionStart"/>.</summary>
-    public Offset RetentionStart(long retentionMs) =>
+    internal Offset RetentionStart(long retentionMs) =>
         _listing is { Fits: true } && Chain is { } chain ? RetentionStartOf(chain, Config with { RetentionMs = retentionMs }) : Offset.Zero;
 
     /// <summary>See <see cref="IArchivedLog.LocalStartFor"/>.</summary>
-    public Offset LocalStartFor(Offset start)
+    internal Offset LocalStartFor(Offset start)
     {
         Volatile.Write(ref _retentionStart, start.Value);
         if (_listing is not { Fits: true } || Chain is not { } chain)
@@ -140,7 +140,7 @@ internal sealed class TieredLeader : LeaderWork
     }
 
     /// <summary>Drops a start that an earlier configuration called for.</summary>
-    public void OnConfigured() => Volatile.Write(ref _retentionStart, 0);
+    internal void OnConfigured() => Volatile.Write(ref _retentionStart, 0);
 
     public override PartitionArchive Status()
     {

@@ -5,7 +5,7 @@ using LogBroker.Storage;
 namespace LogBroker.Archive;
 
 /// <summary>Lists the objects of an archived partition, with those of the clusters that it was restored from.</summary>
-internal static class TieredListing
+public static class TieredListing
 {
     /// <param name="store">The store.</param>
     /// <param name="keys">The cluster that has the topic.</param>
@@ -41,7 +41,7 @@ internal static class TieredListing
     }
 
     /// <summary>Lists a part of one prefix. The objects count up to an offset.</summary>
-    public static async Task<ObjectChain> ListOne(IObjectListing store, PartitionId partition, string prefix, KeyRange range, Offset end)
+    internal static async Task<ObjectChain> ListOne(IObjectListing store, PartitionId partition, string prefix, KeyRange range, Offset end)
     {
         var builder = new ChainBuilder(partition, prefix, store.Paging, end);
         await store.List(prefix, range, stored =>

@@ -8,7 +8,7 @@ namespace LogBroker.Archive;
 /// Attaches the archive to one replica. It runs a <see cref="TieredLeader"/> while the replica leads an archived topic, and answers for
 /// the offsets before the local log. The hook's calls come from the partition's loop. Rules: docs/internals/archive.md.
 /// </summary>
-internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, NodeLeaders leaders, PartitionReplica replica)
+public sealed class TieredPartition(ArchiveNode node, ChainReader reader, NodeLeaders leaders, PartitionReplica replica)
     : IArchivedLog, IReplicaHook
 {
     private const int CatchUpPauseMs = 100;

@@ -4,12 +4,12 @@ using LogBroker.Protocol;
 namespace LogBroker.Coordinators;
 
 /// <summary>Validates a listener's group request, posts it to the group's coordinator, and awaits the response. Thread-safe.</summary>
-internal sealed class BrokerGroups(
+public sealed class BrokerGroups(
     LocalNode self, GroupSettings settings, IBrokerThreads threads, ClusterView cluster, GroupCoordinators coordinators,
     CoordinatorTopic offsetsTopic) : IGroups
 {
     /// <summary>Maximum size of an offset's metadata, in bytes.</summary>
-    public const int MetadataBytesMax = 4096;
+    internal const int MetadataBytesMax = 4096;
 
     private const int OffsetsPerCommitMax = 10_000;
 
@@ -174,7 +174,7 @@ internal sealed class BrokerGroups(
     }
 
     /// <summary>Returns an error if a request has too many entries, else null.</summary>
-    public static BrokerError? TooMany(string field, int count) => count <= OffsetsPerCommitMax ? null : new BrokerError(
+    internal static BrokerError? TooMany(string field, int count) => count <= OffsetsPerCommitMax ? null : new BrokerError(
         ErrorCode.LimitExceeded, $"{field} has {count} entries, at most {OffsetsPerCommitMax} are allowed");
 
     private static IEnumerable<GroupListing> InOrder(IEnumerable<GroupListing> groups)

@@ -7,7 +7,7 @@ namespace LogBroker.Coordinators;
 /// <summary>A group's first unread record in a partition. Immutable.</summary>
 /// <param name="AppendedMs">The Unix time, in ms, when it was appended; 0 if no record can be read, or the time was not requested.</param>
 /// <param name="OnlyMarkersFollow">True if only transaction markers and aborted records are left to read.</param>
-internal readonly record struct FirstRecord(long AppendedMs, bool OnlyMarkersFollow)
+public readonly record struct FirstRecord(long AppendedMs, bool OnlyMarkersFollow)
 {
     /// <summary>The maximum size of one log read, in bytes.</summary>
     public const int LookAheadBytes = 64 * 1024;
@@ -17,7 +17,7 @@ internal readonly record struct FirstRecord(long AppendedMs, bool OnlyMarkersFol
     private const int OnlyMarkersOffsetsMax = 10_000;
 
     /// <summary>Returns the offset bounds of a partition that this node leads.</summary>
-    public static PartitionOffsets EndOf(PartitionReplica replica, Offset next, bool withAge)
+    internal static PartitionOffsets EndOf(PartitionReplica replica, Offset next, bool withAge)
     {
         LogBounds bounds = replica.Log.Bounds;
         Offset start = Offset.Min(replica.Context.Start, bounds.LogStart);

@@ -6,7 +6,7 @@ namespace LogBroker.Coordinators;
 /// Coordinates the groups of one <c>__consumer_offsets</c> partition; <see cref="CoordinatorRuntime"/> loads it and writes its records.
 /// Unloading closes the members' streams. The members stay in their groups, because the next coordinator reads the same records.
 /// </summary>
-internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
+public sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
 {
     private readonly LocalNode _self;
     private readonly GroupSettings _settings;
@@ -17,7 +17,7 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
     private readonly GroupTransactions _transactions;
     private readonly AddedPartitions _addedPartitions;
 
-    public GroupCoordinator(
+    internal GroupCoordinator(
         LocalNode self, GroupSettings settings, ClusterMetrics metrics, CoordinatorRuntime runtime, ServedGroups groups,
         TakeoverSummary takeovers, ITransactionRouter router, MemberIdBudget idBudget)
     {
@@ -40,32 +40,32 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         Descriptions = new GroupDescriptions(self, runtime, groups, Offsets);
     }
 
-    public CoordinatorRuntime Runtime { get; }
+    internal CoordinatorRuntime Runtime { get; }
 
     /// <summary>Group membership. Thread-safe.</summary>
-    public GroupMembers Members { get; }
+    internal GroupMembers Members { get; }
 
     /// <summary>Members that send <c>ConsumerGroupHeartbeat</c> requests instead of holding a stream. Thread-safe.</summary>
-    public GroupHeartbeats Heartbeats { get; }
+    internal GroupHeartbeats Heartbeats { get; }
 
     /// <summary>Members that use Kafka's classic protocol. Thread-safe.</summary>
-    public ClassicRequests Classic { get; }
+    internal ClassicRequests Classic { get; }
 
     /// <summary>Committed offsets. Thread-safe.</summary>
-    public GroupOffsets Offsets { get; }
+    internal GroupOffsets Offsets { get; }
 
     /// <summary>Offsets that a mirror copies. Thread-safe.</summary>
-    public MirroredOffsets MirroredOffsets { get; }
+    internal MirroredOffsets MirroredOffsets { get; }
 
-    public OffsetExpiry Expiry { get; }
+    internal OffsetExpiry Expiry { get; }
 
     /// <summary>Group descriptions for operators and metrics. Thread-safe.</summary>
-    public GroupDescriptions Descriptions { get; }
+    internal GroupDescriptions Descriptions { get; }
 
     public bool CanLoad => _groups.TryRefreshTopics() && _settings.IsReachable();
 
     /// <summary>Makes <see cref="BeforeCommand"/> run, because topics or partition counts have changed. Thread-safe.</summary>
-    public void OnTopicsChanged() => Runtime.Post(static () => { });
+    internal void OnTopicsChanged() => Runtime.Post(static () => { });
 
     /// <summary>Only this shows groups new topics, so no record has a new partition count before the starts are written.</summary>
     public void BeforeCommand()

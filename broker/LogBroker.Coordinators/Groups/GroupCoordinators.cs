@@ -6,7 +6,7 @@ namespace LogBroker.Coordinators;
 /// The group coordinators of this node. Notifies them of topic changes and offset expiry. Only the tick thread calls <see cref="Tick"/>;
 /// the other members are thread-safe.
 /// </summary>
-internal sealed class GroupCoordinators : IReplicaPlugin
+public sealed class GroupCoordinators : IReplicaPlugin
 {
     private readonly LocalNode _self;
     private readonly GroupSettings _settings;
@@ -37,14 +37,14 @@ internal sealed class GroupCoordinators : IReplicaPlugin
     public CoordinatorHost<GroupCoordinator> Host { get; }
 
     /// <summary>Finds a group's coordinator, or returns an error if it is not on this node.</summary>
-    public BrokerError? Find(string group, out GroupCoordinator coordinator)
+    internal BrokerError? Find(string group, out GroupCoordinator coordinator)
     {
         BrokerError? error = FindAllowingEmptyId(group, out coordinator);
         return group.Length == 0 ? GroupChecks.GroupId(group) : error;
     }
 
     /// <summary>As <see cref="Find"/>, also for the empty group id. As in Kafka, that group has offsets and never members.</summary>
-    public BrokerError? FindAllowingEmptyId(string group, out GroupCoordinator coordinator)
+    internal BrokerError? FindAllowingEmptyId(string group, out GroupCoordinator coordinator)
     {
         coordinator = null!;
         return GroupChecks.GroupIdLength(group) ?? Host.Find(group, out coordinator);

@@ -9,7 +9,7 @@ namespace LogBroker.Coordinators;
 /// so the lag in a partition that another node leads comes from that leader's last report (<see cref="RemoteEndOffsets"/>). This class also
 /// sends such reports to other coordinators. It runs on the threads that collect metrics, and never waits for another node.
 /// </summary>
-internal sealed class GroupLags(
+public sealed class GroupLags(
     LocalNode self, PeerRouter peers, ClusterMetrics metrics, IBrokerThreads threads, ClusterView cluster,
     GroupCoordinators coordinators)
 {

@@ -9,7 +9,7 @@ namespace LogBroker.Coordinators;
 /// <param name="Metadata">The metadata string that the client committed.</param>
 /// <param name="CommittedAtMs">Milliseconds since 1970-01-01.</param>
 /// <param name="Topic">The topic's id at the time of the commit.</param>
-internal sealed record CommittedEntry(long Offset, int LeaderEpoch, string Metadata, long CommittedAtMs, TopicId Topic)
+public sealed record CommittedEntry(long Offset, int LeaderEpoch, string Metadata, long CommittedAtMs, TopicId Topic)
 {
     /// <summary>Epochs begin at 1. A client sends 0 for an unset field, and consumers that got it back would rewind to offset 0.</summary>
     public int LeaderEpoch { get; init; } = LeaderEpoch > 0 ? LeaderEpoch : -1;
@@ -44,14 +44,14 @@ internal sealed record CommittedEntry(long Offset, int LeaderEpoch, string Metad
 /// Encodes committed offsets in Kafka's layout: key version 1 (group, topic, partition), value version 4. The value's tagged field is the
 /// topic id, so a deleted topic's offset does not apply to a new topic of the same name. Pure.
 /// </summary>
-internal static class OffsetRecord
+public static class OffsetRecord
 {
     /// <summary>The key version. Version 0 has the same layout.</summary>
-    public const short KeyVersion = 1;
+    internal const short KeyVersion = 1;
 
     private const short ValueVersion = 4;
 
-    public static byte[] Key(string group, TopicPartition partition) =>
+    internal static byte[] Key(string group, TopicPartition partition) =>
         Versioned.Write(new OffsetCommitKey { Group = group, Topic = partition.Topic, Partition = partition.Partition }, KeyVersion);
 
     /// <summary>The partition that the key of an offset names; null when the bytes are no such key.</summary>
@@ -60,7 +60,7 @@ internal static class OffsetRecord
             ? new TopicPartition(key.Topic, key.Partition)
             : null;
 
-    public static byte[] Value(CommittedEntry entry) => Versioned.Write(
+    internal static byte[] Value(CommittedEntry entry) => Versioned.Write(
         new OffsetCommitValue
         {
             Offset = entry.Offset,

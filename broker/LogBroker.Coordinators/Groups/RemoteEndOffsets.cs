@@ -12,7 +12,7 @@ internal readonly record struct RemoteEnd(Offset Next, PartitionOffsets End, lon
 /// Caches, for lag metrics, the end offsets that other nodes report for partitions they lead. A scrape sends new requests, at most once a
 /// second, and shows the results of earlier ones; without scrapes nothing is sent. Thread-safe and non-blocking.
 /// </summary>
-internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers, long firstRequestId = 1, int requestMsMin = 1_000)
+public sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers, long firstRequestId = 1, int requestMsMin = 1_000)
 {
     /// <summary>Entries expire after this time, which is longer than a scrape interval.</summary>
     private const int ExpiryMs = 300_000;
@@ -25,7 +25,7 @@ internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers, long fi
 
     /// <summary>Sends one request to each leader. Positions that do not fit are requested in later rounds.</summary>
     /// <param name="positions">Enumerated only when a request is due.</param>
-    public void Request(IEnumerable<RemotePosition> positions)
+    internal void Request(IEnumerable<RemotePosition> positions)
     {
         var requests = new List<(NodeId Leader, PartitionOffsetsQuery Message)>();
         lock (_lock)
@@ -58,7 +58,7 @@ internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers, long fi
     }
 
     /// <summary>Handles a response. Unsolicited responses and those of earlier rounds are ignored.</summary>
-    public void OnResponse(NodeId from, PartitionOffsetsReport report)
+    internal void OnResponse(NodeId from, PartitionOffsetsReport report)
     {
         lock (_lock)
         {
@@ -82,7 +82,7 @@ internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers, long fi
     }
 
     /// <summary>Returns the last report on a partition; null if there is no recent one.</summary>
-    public RemoteEnd? Find(string group, PartitionId partition)
+    internal RemoteEnd? Find(string group, PartitionId partition)
     {
         lock (_lock)
         {

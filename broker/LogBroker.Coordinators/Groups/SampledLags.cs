@@ -24,7 +24,7 @@ public readonly record struct GroupTopicLag(
 /// Computes the lag of all groups that this node coordinates, cheaply enough to repeat every few seconds. Lag comes from offsets in memory.
 /// The age of a record needs a log read, so a pass looks it up for a limited number of groups, in turn. Used by one thread.
 /// </summary>
-internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoordinators coordinators, RemoteEndOffsets remote)
+public sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoordinators coordinators, RemoteEndOffsets remote)
 {
     private const int LookupsMax = 50;
 

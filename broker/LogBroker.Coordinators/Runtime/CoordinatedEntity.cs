@@ -4,22 +4,22 @@ using LogBroker.Storage;
 namespace LogBroker.Coordinators;
 
 /// <summary>A group or transactional id, with its uncommitted changes. Used only from the partition's loop.</summary>
-internal class CoordinatedEntity(string id)
+public class CoordinatedEntity(string id)
 {
-    public string Id => id;
+    internal string Id => id;
 
     /// <summary>Uncommitted changes, in flight or queued, in order.</summary>
-    public Queue<CoordinatorWrite> Pending { get; } = new();
+    internal Queue<CoordinatorWrite> Pending { get; } = new();
 
     /// <summary>The newest pending change.</summary>
-    public CoordinatorWrite? Newest { get; set; }
+    internal CoordinatorWrite? Newest { get; set; }
 
     /// <summary>The keys of the records that the pending changes write.</summary>
-    public IReadOnlySet<byte[]> PendingKeys() =>
+    internal IReadOnlySet<byte[]> PendingKeys() =>
         new SortedSet<byte[]>(Pending.SelectMany(write => write.Records).Select(record => record.Key), StateKeyOrder.Instance);
 
     /// <summary>Runs an action once all changes so far are committed; immediately if none is pending.</summary>
-    public void AfterCommit(Action action)
+    internal void AfterCommit(Action action)
     {
         if (Pending.Count > 0)
         {

@@ -6,7 +6,7 @@ namespace LogBroker.Coordinators;
 /// Attaches a coordinator to each local replica of one topic, drives their timers, and routes requests to them. An entity is a group or a
 /// transactional id. Thread-safe: a coordinator's state belongs to its partition's loop, so this class only posts to that loop.
 /// </summary>
-internal sealed class CoordinatorHost<T>(
+public sealed class CoordinatorHost<T>(
     LocalNode self,
     IBrokerThreads threads,
     ClusterView cluster,
@@ -81,7 +81,7 @@ internal sealed class CoordinatorHost<T>(
     }
 
     /// <summary>Posts a request that completes once the coordinator has handled it and its changes are committed.</summary>
-    public async Task<TResult> Call<TResult>(Action<Action<TResult>> request, CancellationToken cancellation)
+    internal async Task<TResult> Call<TResult>(Action<Action<TResult>> request, CancellationToken cancellation)
     {
         var response = new TaskCompletionSource<TResult>(TaskCreationOptions.RunContinuationsAsynchronously);
         request(response.SetResult);
@@ -90,7 +90,7 @@ internal sealed class CoordinatorHost<T>(
     }
 
     /// <summary>Posts a request that may have to wait for requests from other members.</summary>
-    public async Task<TResult> CallAndWait<TResult>(Action<Action<TResult>> request, CancellationToken cancellation)
+    internal async Task<TResult> CallAndWait<TResult>(Action<Action<TResult>> request, CancellationToken cancellation)
     {
         var response = new TaskCompletionSource<TResult>(TaskCreationOptions.RunContinuationsAsynchronously);
         request(response.SetResult);

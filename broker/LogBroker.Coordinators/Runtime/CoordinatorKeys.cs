@@ -6,7 +6,7 @@ namespace LogBroker.Coordinators;
 /// <summary>
 /// The keys of a coordinator's records. As in Kafka, each begins with a 16-bit version and the group or transactional id. Pure.
 /// </summary>
-internal static class CoordinatorKeys
+public static class CoordinatorKeys
 {
     /// <summary>As in Kafka: the absolute value of Java's String.hashCode (0 for int.MinValue), modulo the partition count.</summary>
     public static int PartitionOf(string id, int partitions)

@@ -24,7 +24,7 @@ internal enum CoordinatorStage
 /// Failure policy: a rejected batch (busy, disk full) is retried. On losing leadership the coordinator is unloaded; the next leader loads
 /// the same records.
 /// </summary>
-internal sealed class CoordinatorRuntime : IReplicaHook
+public sealed class CoordinatorRuntime : IReplicaHook
 {
     // Interval at which an idle partition's store is checked, to record that it is still current.
     private const long MaintenanceMsMax = 10 * 60_000;
@@ -36,7 +36,7 @@ internal sealed class CoordinatorRuntime : IReplicaHook
     private long _maintainedMs;
     private Offset? _storeGoal; // set while the store catches up, one step in each poll
 
-    public CoordinatorRuntime(
+    internal CoordinatorRuntime(
         PartitionReplica replica, CoordinatorKind kind, long waitingBytesMax, Func<CoordinatorRuntime, ICoordinator> create)
     {
         _replica = replica;
@@ -46,19 +46,19 @@ internal sealed class CoordinatorRuntime : IReplicaHook
         Coordinator = create(this);
     }
 
-    public CoordinatorKind Kind { get; }
+    internal CoordinatorKind Kind { get; }
 
-    public CoordinatorStore Store { get; }
+    internal CoordinatorStore Store { get; }
 
     public CoordinatorWriter Writer { get; }
 
-    public ICoordinator Coordinator { get; }
+    internal ICoordinator Coordinator { get; }
 
     public PartitionReplica Replica => _replica;
 
     public bool ReadsCommittedRecords => true;
 
-    public CoordinatorStage Stage { get; private set; }
+    internal CoordinatorStage Stage { get; private set; }
 
     public bool IsServing => Stage == CoordinatorStage.Serving;
 
@@ -66,16 +66,16 @@ internal sealed class CoordinatorRuntime : IReplicaHook
     /// The leader epoch in which this node began loading. The partition's epoch may be higher, because a leader starts a new epoch without
     /// losing leadership when it changes the voters (rule R33 in docs/internals/replication.md).
     /// </summary>
-    public Epoch Epoch { get; private set; }
+    internal Epoch Epoch { get; private set; }
 
     /// <summary>The next timer deadline, in milliseconds of monotonic time. Thread-safe.</summary>
-    public long WakeAtMs { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = long.MaxValue;
+    internal long WakeAtMs { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = long.MaxValue;
 
     /// <summary>True when something was changed that the store and the metrics do not show yet. Thread-safe.</summary>
-    public bool HasUnpublishedChanges { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+    internal bool HasUnpublishedChanges { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>True when <see cref="Refresh"/> has something to do. Thread-safe.</summary>
-    public bool NeedsRefresh => HasUnpublishedChanges
+    internal bool NeedsRefresh => HasUnpublishedChanges
         || _replica.Log.Bounds.HighWatermark.Value != Volatile.Read(ref _seenUpTo)
         || NowMs - Volatile.Read(ref _maintainedMs) > MaintenanceMsMax;
 
@@ -85,7 +85,7 @@ internal sealed class CoordinatorRuntime : IReplicaHook
     /// Whether the log may have lost what followed its last record (T28 in docs/internals/transactions.md). Call it in
     /// <see cref="ICoordinator.OnServing"/>: a later record shows that a coordinator has dealt with the loss.
     /// </summary>
-    public EndLoss FindEndLoss() =>
+    internal EndLoss FindEndLoss() =>
         LostEnd.Load(_replica.Context.Env.Logs.State, _replica.Id).After(_replica.Log, _replica.Log.Bounds.HighWatermark - 1);
 
     /// <summary>Runs a command on the partition's loop. Thread-safe.</summary>
@@ -107,7 +107,7 @@ internal sealed class CoordinatorRuntime : IReplicaHook
         IsServing && _replica.View is { Serves: true } view && view.ServesSince == Epoch ? null : WhyNotServed(id);
 
     /// <summary>Returns the error for pending requests of an entity that is no longer served.</summary>
-    public BrokerError WhyNotServed(string id) =>
+    internal BrokerError WhyNotServed(string id) =>
         _loadError is { } error && _replica.Context.ClientErrorOf(error).Code != ErrorCode.NotLeader ? error : Redirect(id);
 
     /// <summary>Returns the error that redirects the client or makes it wait. Thread-safe.</summary>
@@ -168,7 +168,7 @@ internal sealed class CoordinatorRuntime : IReplicaHook
     /// <summary>
     /// Advances the store, on leaders and followers, and publishes metrics. Posted about once a second if needed.
     /// </summary>
-    public void Refresh()
+    internal void Refresh()
     {
         AdvanceStore(_replica.Log.Bounds.HighWatermark);
         Volatile.Write(ref _seenUpTo, Store.UpTo?.Value ?? -1);
@@ -179,7 +179,7 @@ internal sealed class CoordinatorRuntime : IReplicaHook
     }
 
     /// <summary>Unloads the coordinator, because another node leads the partition or this one will reload it.</summary>
-    public void Unload()
+    internal void Unload()
     {
         Stage = CoordinatorStage.Unloaded;
         WakeAtMs = long.MaxValue;
@@ -188,7 +188,7 @@ internal sealed class CoordinatorRuntime : IReplicaHook
     }
 
     /// <summary>Unloads the coordinator, and loads it again after a delay.</summary>
-    public void Reload(int afterMs)
+    internal void Reload(int afterMs)
     {
         Unload();
         _loadNotBeforeMs = NowMs + afterMs;

@@ -9,7 +9,7 @@ namespace LogBroker.Coordinators;
 /// <param name="Key">The key as it is in the log.</param>
 /// <param name="Value">The value; never a tombstone.</param>
 /// <param name="TimestampMs">The record's time.</param>
-internal readonly record struct LiveRecord(byte[] Key, byte[] Value, long TimestampMs);
+public readonly record struct LiveRecord(byte[] Key, byte[] Value, long TimestampMs);
 
 /// <summary>
 /// Materializes the live records of a coordinator's partition in the state store. A checkpoint offset is written in the same batch, so a

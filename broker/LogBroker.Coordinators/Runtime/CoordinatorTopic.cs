@@ -16,14 +16,14 @@ public sealed record CoordinatorLocation(NodeId Node, string Address, int Partit
 /// <param name="Partitions">Its partitions; the number never changes.</param>
 /// <param name="SegmentBytes">Its segment size; null for the topic default, capped at 100 MiB.</param>
 /// <param name="Request">The message that asks the controller for it; null if the controller creates it by itself.</param>
-internal sealed record CoordinatorTopicPlan(CoordinatorKind Kind, int Partitions, int? SegmentBytes, PeerMessage? Request)
+public sealed record CoordinatorTopicPlan(CoordinatorKind Kind, int Partitions, int? SegmentBytes, PeerMessage? Request)
 {
     private const int SegmentBytesMax = 100 * 1024 * 1024;
     private const int BatchBytesMax = 16 * 1024 * 1024;
     private const long DeleteRetentionMs = 24L * 3600 * 1000;
 
     /// <summary>The topic to create, without an id yet: unlimited retention, fsync, and a batch limit that fits large changes.</summary>
-    public TopicInfo Topic(TopicConfig defaults, int nodes)
+    internal TopicInfo Topic(TopicConfig defaults, int nodes)
     {
         int odd = nodes % 2 == 0 ? nodes - 1 : nodes;
         int segmentBytes = SegmentBytes ?? Math.Min(SegmentBytesMax, defaults.SegmentBytesMax);
@@ -48,7 +48,7 @@ internal sealed record CoordinatorTopicPlan(CoordinatorKind Kind, int Partitions
 }
 
 /// <summary>Finds coordinators, and has the controller create their topic on the first lookup. Stateless and thread-safe.</summary>
-internal sealed class CoordinatorTopic(
+public sealed class CoordinatorTopic(
     LocalNode self, CoordinatorTopicPlan plan, PeerRouter peers, ClusterView cluster, Controller controller, TopicCommands topics,
     TickWatches watches)
 {
@@ -58,13 +58,13 @@ internal sealed class CoordinatorTopic(
     private HostedTopic? Hosted => cluster.Hosted.Find(plan.Kind.Topic);
 
     /// <summary>Returns the partition that holds an entity's records.</summary>
-    public async ValueTask<Result<PartitionId>> PartitionOf(string id, CancellationToken cancellation) =>
+    internal async ValueTask<Result<PartitionId>> PartitionOf(string id, CancellationToken cancellation) =>
         (cluster.NotReady ?? await Ensure(cancellation)) is { } error
             ? error
             : new PartitionId(Hosted!.Info.Id, CoordinatorKeys.PartitionOf(id, Hosted.Partitions.Length));
 
     /// <summary>Finds an entity's coordinator. Waits, with a timeout, until its partition has a leader.</summary>
-    public async ValueTask<Result<CoordinatorLocation>> FindCoordinator(string id, CancellationToken cancellation)
+    internal async ValueTask<Result<CoordinatorLocation>> FindCoordinator(string id, CancellationToken cancellation)
     {
         Result<PartitionId> found = await PartitionOf(id, cancellation);
         if (!found.IsOk)
@@ -130,7 +130,7 @@ internal sealed class CoordinatorTopic(
     }
 
     /// <summary>The leadership of a coordinator's partition, or why this node cannot open it.</summary>
-    public static ReplicaView ViewOf(HostedPartition partition) => partition is HostedPartition.Open or HostedPartition.Elsewhere
+    internal static ReplicaView ViewOf(HostedPartition partition) => partition is HostedPartition.Open or HostedPartition.Elsewhere
         ? partition.View!
         : ReplicaView.Starting with { Detail = $"{partition.CloseReason}" };
 

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Coordinators;
 
 /// <summary>A record to write. A null value is a tombstone.</summary>
-internal readonly record struct RecordToWrite(byte[] Key, byte[]? Value)
+public readonly record struct RecordToWrite(byte[] Key, byte[]? Value)
 {
     /// <summary>Upper bound on a record's overhead in a batch: its lengths, deltas and count are varints.</summary>
     private const int OverheadBytes = 32;
@@ -12,27 +12,27 @@ internal readonly record struct RecordToWrite(byte[] Key, byte[]? Value)
 }
 
 /// <summary>Records of one group or transactional id that commit atomically, in one batch. Used only from the partition's loop.</summary>
-internal sealed class CoordinatorWrite(CoordinatedEntity entity, IReadOnlyList<RecordToWrite> records)
+public sealed class CoordinatorWrite(CoordinatedEntity entity, IReadOnlyList<RecordToWrite> records)
 {
-    public CoordinatedEntity Entity => entity;
+    internal CoordinatedEntity Entity => entity;
 
-    public IReadOnlyList<RecordToWrite> Records => records;
+    internal IReadOnlyList<RecordToWrite> Records => records;
 
-    public long Bytes { get; } = records.Sum(r => r.Bytes);
+    internal long Bytes { get; } = records.Sum(r => r.Bytes);
 
     /// <summary>Updates the in-memory state once the records are committed.</summary>
-    public Action? Apply { get; init; }
+    internal Action? Apply { get; init; }
 
     /// <summary>Completion callback: receives null, or why the commit is not confirmed. Called at most once.</summary>
     public Action<BrokerError?>? Callback { get; set; }
 
     /// <summary>Sends messages to clients once the records are committed.</summary>
-    public List<Action> Notifications { get; } = [];
+    internal List<Action> Notifications { get; } = [];
 
     /// <summary>When the request fails with OutcomeUnknown, in milliseconds of monotonic time.</summary>
-    public long DeadlineMs { get; init; } = long.MaxValue;
+    internal long DeadlineMs { get; init; } = long.MaxValue;
 
-    public void Complete(BrokerError? error)
+    internal void Complete(BrokerError? error)
     {
         Action<BrokerError?>? response = Callback;
         Callback = null;

@@ -7,7 +7,7 @@ namespace LogBroker.Coordinators;
 /// Writes a coordinator's changes through the replica's produce path, and calls back when a majority has them. One batch is in flight
 /// at a time: later changes go into the next batch, so a rejected batch leaves no gap. Used only from the partition's loop.
 /// </summary>
-internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionReplica replica, long waitingBytesMax) : IProduceCallback
+public sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionReplica replica, long waitingBytesMax) : IProduceCallback
 {
     private const int BatchBytesTarget = 1024 * 1024;
     private const int RetryMs = 100;
@@ -18,10 +18,10 @@ internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionRep
     private long _retryAtMs;
 
     /// <summary>True while a batch is in flight.</summary>
-    public bool IsWriting => _inFlight.Count > 0;
+    internal bool IsWriting => _inFlight.Count > 0;
 
     /// <summary>In-flight and queued changes, in order.</summary>
-    public IEnumerable<CoordinatorWrite> Uncommitted => _inFlight.Concat(_waiting);
+    internal IEnumerable<CoordinatorWrite> Uncommitted => _inFlight.Concat(_waiting);
 
     /// <summary>Handles the result of the in-flight batch. Runs on the partition's loop.</summary>
     public void Completed(ulong correlationId, in ProduceOutcome outcome)
@@ -68,7 +68,7 @@ internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionRep
         _waitingBytes >= waitingBytesMax ? runtime.Kind.Busy(id, _waitingBytes, waitingBytesMax) : null;
 
     /// <summary>Submits the next batch if changes are queued and none is in flight.</summary>
-    public void Append()
+    internal void Append()
     {
         if (_inFlight.Count > 0 || _waiting.Count == 0 || replica.Self.MonotonicMs < _retryAtMs)
         {
@@ -157,7 +157,7 @@ internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionRep
     }
 
     /// <summary>Fails all queued changes; nothing more is written.</summary>
-    public void FailQueued()
+    internal void FailQueued()
     {
         foreach (CoordinatorWrite change in _waiting)
         {
@@ -169,14 +169,14 @@ internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionRep
     }
 
     /// <summary>Releases the memory that a burst of changes has left, such as the expiry of many offsets.</summary>
-    public void TrimExcess()
+    internal void TrimExcess()
     {
         _waiting.TrimExcess();
         _inFlight.TrimExcess();
     }
 
     /// <summary>Fails requests that timed out, and recomputes the next wake-up time.</summary>
-    public void CheckTimers(long nowMs)
+    internal void CheckTimers(long nowMs)
     {
         runtime.WakeAtMs = nowMs < _retryAtMs ? _retryAtMs : long.MaxValue;
         foreach (CoordinatorWrite change in Uncommitted)

@@ -6,7 +6,7 @@ namespace LogBroker.Coordinators;
 /// The in-memory state of one partition's entities (groups or transactional ids). <see cref="CoordinatorRuntime"/> calls it on the
 /// partition's loop.
 /// </summary>
-internal interface ICoordinator
+public interface ICoordinator
 {
     /// <summary>False while loading must wait for something else; checked again at each tick.</summary>
     bool CanLoad => true;

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Coordinators;
 
 /// <summary>Validates a listener's transaction request, posts it to the coordinator, and awaits the response. Thread-safe.</summary>
-internal sealed class BrokerTransactions(
+public sealed class BrokerTransactions(
     LocalNode self, TransactionSettings settings, ClusterView cluster, ClusterFeatures features,
     CoordinatorHost<TransactionCoordinator> host,
     CoordinatorTopic topic, CoordinatorTopic offsetsTopic, ITransactionRouter router) : ITransactions

@@ -7,7 +7,7 @@ namespace LogBroker.Coordinators;
 /// records. T-numbers are rules in docs/internals/transactions.md. Used only from the partition's loop, except for
 /// <see cref="OpenStartTimesMs"/>.
 /// </summary>
-internal sealed class TransactionCoordinator : ICoordinator, ITransactionParticipant
+public sealed class TransactionCoordinator : ICoordinator, ITransactionParticipant
 {
     /// <summary>How long the response to a commit or abort waits for the partitions to append their markers (T4).</summary>
     private const int MarkerAppendWaitMsMax = 20;
@@ -22,7 +22,7 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
     private readonly TransactionRequests _requests;
     private long _expireAtMs;
 
-    public TransactionCoordinator(
+    internal TransactionCoordinator(
         LocalNode self, TransactionSettings settings, CoordinatorRuntime runtime, ClusterView cluster, ITransactionRouter router,
         TransactionMetrics metrics)
     {
@@ -35,12 +35,12 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         _requests = new TransactionRequests(self, settings, runtime, _store, metrics);
     }
 
-    public CoordinatorRuntime Runtime { get; }
+    internal CoordinatorRuntime Runtime { get; }
 
     /// <summary>When each open transaction began, as of about a second ago. Thread-safe.</summary>
-    public long[] OpenStartTimesMs { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = [];
+    internal long[] OpenStartTimesMs { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = [];
 
-    public void Init(TransactionInit init, Action<Result<ProducerIdentity>> response) => _requests.Run(new TransactionRequest(
+    internal void Init(TransactionInit init, Action<Result<ProducerIdentity>> response) => _requests.Run(new TransactionRequest(
         init.Id,
         machine => machine.Init(init),
         (entity, state) =>
@@ -55,13 +55,13 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         },
         error => response(error)));
 
-    public void Add(TransactionCaller caller, IReadOnlyList<PartitionId> partitions, Action<BrokerError?> response) => _requests.Run(
+    internal void Add(TransactionCaller caller, IReadOnlyList<PartitionId> partitions, Action<BrokerError?> response) => _requests.Run(
         new TransactionRequest(caller.Id, machine => machine.Add(caller.Producer, partitions), (_, _) => response(null), response)
         {
             Connection = caller.Connection,
         });
 
-    public void End(TransactionCaller caller, TransactionEnd how, Action<Result<ProducerIdentity>> response) => _requests.Run(
+    internal void End(TransactionCaller caller, TransactionEnd how, Action<Result<ProducerIdentity>> response) => _requests.Run(
         new TransactionRequest(
             caller.Id,
             machine => machine.End(caller.Producer, how),
@@ -71,7 +71,7 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
             Connection = caller.Connection,
         });
 
-    public void Abort(string id, Action<Result<TransactionDescription>> response)
+    internal void Abort(string id, Action<Result<TransactionDescription>> response)
     {
         TransactionDescription? before = null;
         Decision Decide(TransactionMachine machine)
@@ -84,7 +84,7 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
             new TransactionRequest(id, Decide, (entity, _) => AfterAppended(entity, () => response(before!)), error => response(error)));
     }
 
-    public void Describe(string id, Action<Result<TransactionDescription>> response)
+    internal void Describe(string id, Action<Result<TransactionDescription>> response)
     {
         TransactionDescription? found = null;
         Decision Decide(TransactionMachine _)
@@ -97,7 +97,7 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         _requests.Run(new TransactionRequest(id, Decide, (_, _) => response(found!), error => response(error)));
     }
 
-    public Result<TransactionDescription[]> List() => Runtime.Refusal("") is { } error ? error : _store.All.Select(Describe).ToArray();
+    internal Result<TransactionDescription[]> List() => Runtime.Refusal("") is { } error ? error : _store.All.Select(Describe).ToArray();
 
     public void Receive(NodeId from, TransactionMessage message)
     {

@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 namespace LogBroker.Coordinators;
 
 /// <summary>The transaction coordinators of this node, and their gauges. Thread-safe.</summary>
-internal sealed class TransactionCoordinators : IReplicaPlugin
+public sealed class TransactionCoordinators : IReplicaPlugin
 {
     private const long WaitingBytesMax = 64L * 1024 * 1024;
 

@@ -5,7 +5,7 @@ namespace LogBroker.Coordinators;
 /// <summary>
 /// Routes transaction messages to the leaders of their partitions, and delivers those that arrive. Stateless; thread-safe.
 /// </summary>
-internal sealed class TransactionRouter(LocalNode self, PeerRouter peers, ClusterView cluster) : ITransactionRouter
+public sealed class TransactionRouter(LocalNode self, PeerRouter peers, ClusterView cluster) : ITransactionRouter
 {
     public void Send(TransactionMessage message)
     {

@@ -9,7 +9,7 @@ namespace LogBroker.Hosting;
 /// Prepares this node's replica for the recovery that the controller has chosen it for: verifies its records, stores the plan, and finds
 /// what it will abort and empty (R58, R63 and R70 in docs/internals/replication.md). Thread-safe.
 /// </summary>
-internal sealed class ChosenReplicas(RepairParts parts, RecoveryStore store, ChangeLock changes, LogScans scans)
+public sealed class ChosenReplicas(RepairParts parts, RecoveryStore store, ChangeLock changes, LogScans scans)
 {
     /// <summary>A scan may outlast its request. The repeated request then finds the result.</summary>
     private readonly ConditionalWeakTable<HostedPartition, Scan> _scans = [];

@@ -10,7 +10,7 @@ namespace LogBroker.Hosting;
 /// Plans the recovery of one offline partition on the controller, and commits it (R58 in docs/internals/replication.md). The replicas then
 /// apply it by themselves. Stateless. Thread-safe.
 /// </summary>
-internal sealed class PartitionRecoveries(
+public sealed class PartitionRecoveries(
     LocalNode self, PeerRouter peers, ClusterView cluster, Controller controller, ClusterFeatures features, ReplicaStates states,
     SingleNodeRecoveries singleNode)
 {

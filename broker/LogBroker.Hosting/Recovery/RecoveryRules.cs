@@ -3,7 +3,7 @@ using LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Hosting;
 
 /// <summary>The rules that both kinds of recovery share (R63 in docs/internals/replication.md). Pure.</summary>
-internal static class RecoveryRules
+public static class RecoveryRules
 {
     /// <summary>True if every majority of each voter set of the best log includes one of these nodes, as one of two does.</summary>
     /// <param name="withVote">The nodes whose replicas are intact, have voting rights, and are not in doubt.</param>
@@ -42,4 +42,4 @@ internal static class RecoveryRules
 /// <param name="Epoch">The newest epoch that it has seen.</param>
 /// <param name="DeletedBefore">The start that a trim or retention has stored.</param>
 /// <param name="Unapplied">The plan of a recovery that has chosen it, and that its log has not applied; or null.</param>
-internal readonly record struct ReportedDeletion(int Epoch, long DeletedBefore, ChosenLog? Unapplied);
+public readonly record struct ReportedDeletion(int Epoch, long DeletedBefore, ChosenLog? Unapplied);

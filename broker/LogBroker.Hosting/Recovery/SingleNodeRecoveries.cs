@@ -7,11 +7,11 @@ namespace LogBroker.Hosting;
 /// Recovers a partition of a node that runs alone: it loses its damaged batches, and keeps the rest at their offsets (R70 in
 /// docs/internals/replication.md). Stateless. Thread-safe.
 /// </summary>
-internal sealed class SingleNodeRecoveries(RepairParts parts, RecoveryStore store, TopicHosting hosting)
+public sealed class SingleNodeRecoveries(RepairParts parts, RecoveryStore store, TopicHosting hosting)
 {
     private LocalNode Self => parts.Env.Self;
 
-    public async Task<Result<PartitionRecoveryPlan>> Recover(PartitionInfo partition, bool validateOnly)
+    internal async Task<Result<PartitionRecoveryPlan>> Recover(PartitionInfo partition, bool validateOnly)
     {
         if (TopicName.IsInternal(partition.Topic.Name))
         {

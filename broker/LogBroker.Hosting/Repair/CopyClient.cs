@@ -4,7 +4,7 @@ using LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Hosting;
 
 /// <summary>Requests copies of damaged batches from the other replicas (R64 in docs/internals/replication.md). Thread-safe.</summary>
-internal sealed class CopyClient(ReplicaEnvironment env)
+public sealed class CopyClient(ReplicaEnvironment env)
 {
     /// <summary>Enough for the largest batch on a slow link. A broken link ends the wait sooner.</summary>
     private const int ResponseMs = 10_000;
@@ -12,17 +12,17 @@ internal sealed class CopyClient(ReplicaEnvironment env)
     private readonly PendingRequests<Guid, CopiesResponse> _requests = new(env.Self, env.Peers.IsReachable);
 
     /// <summary>Where an operator goes on when there is no copy.</summary>
-    public static string AdviceFor(PartitionInfo partition) =>
+    internal static string AdviceFor(PartitionInfo partition) =>
         (partition.IsMetadata ? "" : $"`logbroker cluster recover-partition {partition.Name}` and ") + "docs/operations/damaged-data.md";
 
     /// <summary>The other nodes that have, or are getting, a replica of a partition.</summary>
-    public NodeId[] OtherReplicasOf(PartitionInfo partition) =>
+    internal NodeId[] OtherReplicasOf(PartitionInfo partition) =>
     [
         .. (env.Peers.Nodes?.Peers.Others ?? []).Select(peer => peer.Node).Where(node => partition.IsMetadata || partition.Includes(node)),
     ];
 
     /// <summary>Those that have reported their replica, voters first.</summary>
-    public NodeId[] SourcesAmong(PartitionInfo partition, IEnumerable<ReportedReplica> reports) =>
+    internal NodeId[] SourcesAmong(PartitionInfo partition, IEnumerable<ReportedReplica> reports) =>
     [
         .. reports.OrderByDescending(report => report.CanVote)
             .Select(report => report.Node)
@@ -30,7 +30,7 @@ internal sealed class CopyClient(ReplicaEnvironment env)
     ];
 
     /// <summary>Asks one node after the other, until one sends batches that <paramref name="accepts"/> takes.</summary>
-    public async Task<CopySearch> Search(
+    internal async Task<CopySearch> Search(
         PartitionId id, LogPosition wanted, NodeId[] sources, Func<ReadOnlyMemory<byte>, bool> accepts, bool findsNext = false)
     {
         var refusals = new Dictionary<NodeId, CopiesResponse>();
@@ -54,7 +54,7 @@ internal sealed class CopyClient(ReplicaEnvironment env)
     }
 
     /// <summary>The node whose segments have no damage for the longest part of a range, from its beginning on; null if none has.</summary>
-    public async Task<CleanReplica?> FindClean(PartitionId id, Offset from, Offset until, NodeId[] sources)
+    internal async Task<CleanReplica?> FindClean(PartitionId id, Offset from, Offset until, NodeId[] sources)
     {
         CleanReplica? best = null;
         foreach (NodeId node in sources.Where(env.Peers.IsReachable))
@@ -71,7 +71,7 @@ internal sealed class CopyClient(ReplicaEnvironment env)
     }
 
     /// <summary>Says why a search has found no copy.</summary>
-    public string Explain(PartitionInfo partition, CopySearch search)
+    internal string Explain(PartitionInfo partition, CopySearch search)
     {
         NodeId[] silent = [.. OtherReplicasOf(partition).Except(search.Refusals.Keys)];
         string batch = $"the batch with offset {search.Wanted.Offset}";

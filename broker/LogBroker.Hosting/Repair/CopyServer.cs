@@ -9,7 +9,7 @@ namespace LogBroker.Hosting;
 /// Sends copies of batches to replicas that are damaged, from this node's open or quarantined replica (R64 in
 /// docs/internals/replication.md). It reads on the thread of the scans, and changes nothing. Thread-safe.
 /// </summary>
-internal sealed class CopyServer(ReplicaEnvironment env, IBrokerThreads threads, ClusterView cluster, ReplicaLogs logs, LogScans scans)
+public sealed class CopyServer(ReplicaEnvironment env, IBrokerThreads threads, ClusterView cluster, ReplicaLogs logs, LogScans scans)
 {
     public void OnRequest(NodeId from, CopiesRequest request) => threads.Start(async () =>
     {

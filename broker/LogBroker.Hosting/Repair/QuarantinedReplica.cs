@@ -18,12 +18,12 @@ internal sealed record QuarantinedReplica(PartitionId Id, HostedPartition Hosted
 }
 
 /// <summary>Runs work on the files of quarantined replicas. Thread-safe.</summary>
-internal sealed class QuarantinedFiles(LogEnvironment logs, ChangeLock changes, ClusterView cluster, LogScans scans)
+public sealed class QuarantinedFiles(LogEnvironment logs, ChangeLock changes, ClusterView cluster, LogScans scans)
 {
     private readonly ConcurrentDictionary<PartitionId, bool> _busy = new();
 
     /// <summary>Runs a change of several steps, unless another one of the partition is running. Returns false in that case.</summary>
-    public async Task<bool> TryRunAlone(PartitionId partition, Func<Task> change)
+    internal async Task<bool> TryRunAlone(PartitionId partition, Func<Task> change)
     {
         if (!_busy.TryAdd(partition, true))
         {
@@ -42,11 +42,11 @@ internal sealed class QuarantinedFiles(LogEnvironment logs, ChangeLock changes, 
     }
 
     /// <summary>False if the replica was deleted or recovered meanwhile.</summary>
-    public bool IsCurrent(QuarantinedReplica replica) => ReferenceEquals(cluster.HostedOrQuarantined.Find(replica.Id), replica.Hosted);
+    internal bool IsCurrent(QuarantinedReplica replica) => ReferenceEquals(cluster.HostedOrQuarantined.Find(replica.Id), replica.Hosted);
 
     /// <summary>Runs work on the thread of the scans. A failed write or sync ends the process; other disk failures are thrown.</summary>
     /// <exception cref="OperationCanceledException">The replica is no longer current, or the node is stopping.</exception>
-    public async Task<T> Run<T>(QuarantinedReplica replica, Func<T> work)
+    internal async Task<T> Run<T>(QuarantinedReplica replica, Func<T> work)
     {
         Task<T>? started = null;
         await changes.Run(() =>
@@ -62,7 +62,7 @@ internal sealed class QuarantinedFiles(LogEnvironment logs, ChangeLock changes, 
     }
 
     /// <inheritdoc cref="Run{T}"/>
-    public Task Run(QuarantinedReplica replica, Action work) => Run(replica, () =>
+    internal Task Run(QuarantinedReplica replica, Action work) => Run(replica, () =>
     {
         work();
         return true;

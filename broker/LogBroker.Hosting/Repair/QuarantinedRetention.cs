@@ -10,7 +10,7 @@ namespace LogBroker.Hosting;
 /// <param name="parts">The node.</param>
 /// <param name="hosting">Closes and opens replicas.</param>
 /// <param name="catchUp">Calls back once the node has all metadata that was committed at the call, or with an error.</param>
-internal sealed class QuarantinedRetention(RepairParts parts, TopicHosting hosting, Action<Action<BrokerError?>> catchUp)
+public sealed class QuarantinedRetention(RepairParts parts, TopicHosting hosting, Action<Action<BrokerError?>> catchUp)
 {
     private const string Why = "the replica is damaged";
 

@@ -273,5 +273,5 @@ internal sealed class RepairAttempt(
 }
 
 /// <summary>The components of a node that its repairs use.</summary>
-internal sealed record RepairParts(
+public sealed record RepairParts(
     ReplicaEnvironment Env, ClusterView Cluster, ReplicaLogs Logs, QuarantinedFiles Files, CopyClient Copies, RepairWaits Waits);

@@ -5,15 +5,15 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Hosting;
 
 /// <summary>Remembers why quarantined replicas cannot be repaired now. Opening a replica ends its entry. Thread-safe.</summary>
-internal sealed class RepairWaits(ILogger log)
+public sealed class RepairWaits(ILogger log)
 {
     private readonly ConditionalWeakTable<HostedPartition, string> _reasons = [];
 
     /// <summary>Null while its repair runs or is due.</summary>
-    public string? ReasonOf(HostedPartition replica) => _reasons.TryGetValue(replica, out string? reason) ? reason : null;
+    internal string? ReasonOf(HostedPartition replica) => _reasons.TryGetValue(replica, out string? reason) ? reason : null;
 
     /// <summary>Logs each new reason.</summary>
-    public void Begin(HostedPartition replica, TopicPartition name, string reason)
+    internal void Begin(HostedPartition replica, TopicPartition name, string reason)
     {
         if (ReasonOf(replica) != reason)
         {
@@ -22,5 +22,5 @@ internal sealed class RepairWaits(ILogger log)
         }
     }
 
-    public void End(HostedPartition replica) => _reasons.Remove(replica);
+    internal void End(HostedPartition replica) => _reasons.Remove(replica);
 }

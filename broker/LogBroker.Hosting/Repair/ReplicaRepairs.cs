@@ -8,7 +8,7 @@ namespace LogBroker.Hosting;
 /// state stay as they are until a <see cref="RepairAttempt"/> succeeds (R21 in docs/internals/replication.md). Ticks run on the tick
 /// thread, at most one attempt runs at a time, and replicas are opened under <see cref="ChangeLock"/>.
 /// </summary>
-internal sealed class ReplicaRepairs(
+public sealed class ReplicaRepairs(
     RepairParts parts, IBrokerThreads threads, ChangeLock changes, TopicHosting hosting, MetadataFollower metadata, ReplicaStates states)
 {
     private const int PauseMsMin = 200;

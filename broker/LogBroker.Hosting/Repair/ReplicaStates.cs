@@ -26,12 +26,12 @@ internal sealed record ReportedReplica(NodeId Node, DirectoryId Directory, Repli
 /// Requests the state of replicas from other nodes, and responds to such requests. Messages may be lost, so the requester waits up to a
 /// timeout and uses what has arrived. Thread-safe.
 /// </summary>
-internal sealed class ReplicaStates(
+public sealed class ReplicaStates(
     ReplicaEnvironment env, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, ReplicaLogs logs, LogScans scans,
     TickWatches watches, RepairWaits waits)
 {
     /// <summary>The number of partitions in one request.</summary>
-    public const int PartitionsMax = 500;
+    internal const int PartitionsMax = 500;
 
     private const int LeadershipCheckMs = 1_000;
     private const int FlushMs = 500;
@@ -53,7 +53,7 @@ internal sealed class ReplicaStates(
     /// <param name="partitions">At most <see cref="PartitionsMax"/>.</param>
     /// <param name="scanAt">See <c>scan_at_metadata_offset</c> in recovery.proto.</param>
     /// <param name="chosen">See <c>chosen</c> there.</param>
-    public async Task<ILookup<PartitionId, ReportedReplica>> Query(
+    internal async Task<ILookup<PartitionId, ReportedReplica>> Query(
         IEnumerable<NodeId> nodes, IEnumerable<PartitionId> partitions, Offset? scanAt = null, ChosenLog? chosen = null)
     {
         Guid id = env.Self.Settings.NewId();

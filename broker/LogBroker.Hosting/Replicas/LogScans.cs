@@ -7,21 +7,21 @@ namespace LogBroker.Hosting;
 /// the <see cref="ChangeLock"/>. Thread-safe.
 /// Invariant: a change ends a partition's scans before it opens or deletes that partition's files.
 /// </summary>
-internal sealed class LogScans(IBrokerThreads threads, ChangeLock changes)
+public sealed class LogScans(IBrokerThreads threads, ChangeLock changes)
 {
     private readonly Lock _gate = new();
     private readonly List<Scan> _queued = [];
     private Scan? _latest; // running or finished
 
     /// <summary>Queues work on the files of a quarantined replica. Call it under the change lock, and await it outside.</summary>
-    public Task<T> Start<T>(PartitionId partition, Func<T> work) => Queue(partition, work);
+    internal Task<T> Start<T>(PartitionId partition, Func<T> work) => Queue(partition, work);
 
     /// <summary>Queues short work that changes no log, and whose files may change. It is cancelled when the broker stops.</summary>
-    public Task<T> Read<T>(Func<T> work) =>
+    internal Task<T> Read<T>(Func<T> work) =>
         Queue(partition: null, () => changes.IsStopping ? throw new OperationCanceledException() : work());
 
     /// <summary>Cancels the partition's queued scans, and completes when none of it runs.</summary>
-    public Task End(PartitionId partition) => End(scan => scan.Partition == partition);
+    internal Task End(PartitionId partition) => End(scan => scan.Partition == partition);
 
     public Task EndAll() => End(_ => true);
 

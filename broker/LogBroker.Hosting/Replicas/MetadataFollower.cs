@@ -8,7 +8,7 @@ namespace LogBroker.Hosting;
 /// docs/internals/replication.md). Runs under <see cref="ChangeLock"/> or during startup; only <see cref="OnCommitted"/> runs on the log's
 /// loop.
 /// </summary>
-internal sealed class MetadataFollower(
+public sealed class MetadataFollower(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
     ClusterView cluster, PartitionOpener opener, TopicHosting hosting) : IReplicaHook
 {

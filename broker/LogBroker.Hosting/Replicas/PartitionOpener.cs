@@ -10,7 +10,7 @@ namespace LogBroker.Hosting;
 /// Invariants: a replica that gives up its voting rights, or is created for a reassignment, stores its new identity before it is opened.
 /// Its hooks are attached before its loop first runs it.
 /// </summary>
-internal sealed class PartitionOpener(
+public sealed class PartitionOpener(
     ReplicaEnvironment env, IBrokerThreads threads, DataDirectory directory, List<IReplicaPlugin> plugins)
 {
     /// <summary>A preferred leader gets a second for each so many partitions that it must open before it campaigns (R56).</summary>
@@ -22,10 +22,10 @@ internal sealed class PartitionOpener(
     private int _opened;
 
     /// <summary>True if the partition was recovered, and this node's replica must be opened again to apply that (R59).</summary>
-    public bool IsRecoveryDue(PartitionInfo partition) => _logs.IsRecoveryDue(partition);
+    internal bool IsRecoveryDue(PartitionInfo partition) => _logs.IsRecoveryDue(partition);
 
     /// <summary>Recovers one partition. A full disk postpones it; damage quarantines it.</summary>
-    public HostedPartition Open(TopicInfo topic, int index, out long scannedBytes, CloseReason? known = null, bool isDirectoryNew = false)
+    internal HostedPartition Open(TopicInfo topic, int index, out long scannedBytes, CloseReason? known = null, bool isDirectoryNew = false)
     {
         scannedBytes = 0;
         var name = new TopicPartition(topic.Name, index);
@@ -77,7 +77,7 @@ internal sealed class PartitionOpener(
     }
 
     /// <summary>Recovers partitions, in parallel if threads are available, and reports progress.</summary>
-    public async Task<Dictionary<PartitionId, HostedPartition>> OpenAll(
+    internal async Task<Dictionary<PartitionId, HostedPartition>> OpenAll(
         List<PartitionInfo> wanted, IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
         HashSet<PartitionId> created = [];
@@ -133,7 +133,7 @@ internal sealed class PartitionOpener(
     /// Starts elections for new replicas. A single-node cluster elects itself and waits until each replica serves or reports why it cannot.
     /// Otherwise the preferred leader campaigns immediately if the partition has never had a leader.
     /// </summary>
-    public async Task StartElections(PartitionReplica[] replicas)
+    internal async Task StartElections(PartitionReplica[] replicas)
     {
         int holdSeconds = replicas.Length / OpensPerSecondMin;
         foreach (PartitionReplica replica in replicas)

@@ -9,14 +9,14 @@ namespace LogBroker.Hosting;
 /// and R57 in docs/internals/replication.md). Stateless; never called concurrently for the same partition. Throws the disk's failures.
 /// Invariant: a voter that may lose committed entries first gives up its voting rights, or is in doubt, unless it is the only one.
 /// </summary>
-internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirectory directory)
+public sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirectory directory)
 {
     private readonly ReplicaIdentities _identities = new(self, logs, directory);
 
     /// <summary>A clock that no peer has confirmed must not date records: if it is behind, they would expire at once (R60).</summary>
     private long NowMs => self.AppendTime is { Certainty: TimeCertainty.Final } now ? now.Ms : -1;
 
-    public ClosedLog Of(PartitionInfo partition) =>
+    internal ClosedLog Of(PartitionInfo partition) =>
         Of(partition.Id, directory.PathOf(partition.Topic.Name, partition.Topic.Id, partition.Index), partition.Topic.Config);
 
     public ClosedLog Of(PartitionId id, string path, TopicConfig config) => new(logs, id, path, config, NowMs);
@@ -24,7 +24,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
     public Epoch? StoredEpochOf(PartitionId id) => HardStateStore.Load(logs.State, id)?.Epoch;
 
     /// <summary>True if a closed replica has voting rights, and is not in doubt (R68).</summary>
-    public bool HasFullVote(PartitionInfo partition)
+    internal bool HasFullVote(PartitionInfo partition)
     {
         LogEpochs epochs = Of(partition).LoadEpochs();
         return HasFullVote(partition.Id, _identities.Of(partition), epochs.Last, partition.VoterSetsOf(epochs.LastVoters));
@@ -35,7 +35,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
         Votes.IsFull(identity.HasVotingRights, StoredDoubt.Exists(logs.State, id, last), sets.IsOnly(self.Id));
 
     /// <summary>An offset before which a closed log is committed. A sole voter has committed all that it has flushed.</summary>
-    public Offset CommittedEndOf(PartitionInfo partition)
+    internal Offset CommittedEndOf(PartitionInfo partition)
     {
         ClosedLog closed = Of(partition);
         return self.IsStandalone || partition.VoterSetsOf(closed.LoadEpochs().LastVoters).IsOnly(self.Id)
@@ -44,14 +44,14 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
     }
 
     /// <summary>True if the stored epoch does not show that this replica has applied the partition's last recovery (R59).</summary>
-    public bool IsRecoveryDue(PartitionInfo partition) => partition.Topic.LastRecoveryOf(partition.Index) is { Source: not null } recovery
+    internal bool IsRecoveryDue(PartitionInfo partition) => partition.Topic.LastRecoveryOf(partition.Index) is { Source: not null } recovery
         && (StoredEpochOf(partition.Id) ?? Epoch.None) < recovery.Position.Epoch;
 
     /// <summary>Returns the log, or why it stays closed.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="known">The reason for which its last replica was closed, or null.</param>
     /// <param name="isDirectoryNew">See <see cref="LogOpenOptions.IsDirectoryNew"/>.</param>
-    public LogOpening Open(PartitionInfo partition, CloseReason? known, bool isDirectoryNew)
+    internal LogOpening Open(PartitionInfo partition, CloseReason? known, bool isDirectoryNew)
     {
         ClosedLog closed = Of(partition);
         LogOpenOptions options = closed.Options with { IsDirectoryNew = isDirectoryNew };
@@ -133,7 +133,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
     /// <summary>Frees the damaged part of a log, so that it is fetched again. Call only once a leader is confirmed (R21).</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="leadersHighWatermark">If this replica knows of later commits, the leader lacks them, and the files are kept.</param>
-    public void PrepareRefetch(PartitionInfo partition, Offset leadersHighWatermark)
+    internal void PrepareRefetch(PartitionInfo partition, Offset leadersHighWatermark)
     {
         _identities.RevokeVotes([partition]);
         bool knowsLaterCommits = HardStateStore.LoadHighWatermark(logs.State, partition.Id) > leadersHighWatermark
@@ -154,7 +154,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
     /// leader that would bring the end back (T28 in docs/internals/transactions.md); without its hard state it has also lost the checkpoint
     /// that would show a loss. Any other replica without its hard state may be an old copy that no peer can recognize (C7).
     /// </summary>
-    public void RecordLostEnd(PartitionInfo partition, PartitionLog log)
+    internal void RecordLostEnd(PartitionInfo partition, PartitionLog log)
     {
         TailLoss loss = StoredTailLoss.Load(logs.State, partition.Id);
         Epoch stored = StoredEpochOf(partition.Id) ?? Epoch.None;
@@ -191,14 +191,14 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
     }
 
     /// <summary>Opens the intact prefix of a log whose rest no other replica will bring back.</summary>
-    public LogOpening KeepIntactPrefix(PartitionInfo partition)
+    internal LogOpening KeepIntactPrefix(PartitionInfo partition)
     {
         ForgetCommitted(partition.Id);
         return Of(partition).KeepIntactPrefix();
     }
 
     /// <summary>Deletes the state that was derived from committed records, because new records may get their offsets.</summary>
-    public void ForgetCommitted(PartitionId id)
+    internal void ForgetCommitted(PartitionId id)
     {
         var batch = new StateBatch();
         RestoredCluster.ForgetCommitted(logs.State, StateKey.OfPartition(id), batch);
@@ -206,7 +206,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
     }
 
     /// <summary>The change that makes a sole voter rebuild its table, because its log has lost records.</summary>
-    public StateBatch ForgetTable(PartitionInfo partition)
+    internal StateBatch ForgetTable(PartitionInfo partition)
     {
         var batch = new StateBatch();
         ReplicaIdentity identity = _identities.NewIdentity(_identities.Of(partition).ReassignmentId) with { HasVotingRights = true };
@@ -215,11 +215,11 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
     }
 
     /// <summary>Adds to a batch the note that makes a sole voter abort its open transactions, and fence their producers (T28).</summary>
-    public void AssumeLostEnd(PartitionId id, StateBatch batch) =>
+    internal void AssumeLostEnd(PartitionId id, StateBatch batch) =>
         LostEnd.Put(batch, logs.State, id, EndLoss.Assumed, new Epoch((StoredEpochOf(id)?.Value ?? 0) + 1));
 
     /// <summary>Adds to a batch the deletion of the stored transaction index, which is then rebuilt from the log.</summary>
-    public StateBatch ForgetTransactions(PartitionId id, StateBatch batch)
+    internal StateBatch ForgetTransactions(PartitionId id, StateBatch batch)
     {
         var index = new StoredTransactionIndex(logs.State, id);
         if (index.Load() is not null)
@@ -231,7 +231,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
     }
 
     /// <summary>False for a metadata log that has no whole snapshot after its missing segments, and so no topics (R52).</summary>
-    public bool IsUsableWithoutStart(PartitionInfo partition)
+    internal bool IsUsableWithoutStart(PartitionInfo partition)
     {
         if (!partition.IsMetadata)
         {

@@ -8,7 +8,7 @@ namespace LogBroker.Hosting;
 /// and removes their files. <see cref="MovedReplicas"/> handles reassignments. Runs under <see cref="ChangeLock"/> or during startup.
 /// Invariant: files are deleted only after a topic deletion or a completed reassignment is committed, never because metadata is missing.
 /// </summary>
-internal sealed class TopicHosting(
+public sealed class TopicHosting(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ClusterView cluster,
     ChangeLock changes, PartitionOpener opener, LogScans scans, List<IReplicaPlugin> plugins) : ITopicHosting
 {
@@ -20,7 +20,7 @@ internal sealed class TopicHosting(
     /// Opens the partitions in the metadata at startup. Replicas that were reassigned away are left to the first <see cref="Reconcile"/>,
     /// so that startup does not wait for their deletion.
     /// </summary>
-    public async Task Start(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
+    internal async Task Start(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
         _moved.Postpone(await Host(progress, cancellation));
         Publish();
@@ -36,7 +36,7 @@ internal sealed class TopicHosting(
     /// <param name="partition">The partition.</param>
     /// <param name="why">What its waiting requests are told.</param>
     /// <param name="known">The reason for which its log has closed, or null.</param>
-    public async Task<HostedPartition> Reopen(PartitionInfo partition, string why, CloseReason? known)
+    internal async Task<HostedPartition> Reopen(PartitionInfo partition, string why, CloseReason? known)
     {
         await scans.End(partition.Id);
         if (cluster.Hosted.Find(partition)!.Replica is { } current)
@@ -58,7 +58,7 @@ internal sealed class TopicHosting(
     }
 
     /// <summary>Takes the lock, and does as <see cref="Reopen"/> if the partition is still in a state. Else returns null.</summary>
-    public async Task<HostedPartition?> TryReopen(PartitionId id, HostedPartition state, string why, LogDamage? damage)
+    internal async Task<HostedPartition?> TryReopen(PartitionId id, HostedPartition state, string why, LogDamage? damage)
     {
         HostedPartition? reopened = null;
         await changes.Run(async () =>
@@ -72,7 +72,7 @@ internal sealed class TopicHosting(
     }
 
     /// <summary>Applies the reassignments that a replica has missed in quarantine.</summary>
-    public Task ApplyAssignments(PartitionInfo partition) => _moved.ApplyAssignments([partition]);
+    internal Task ApplyAssignments(PartitionInfo partition) => _moved.ApplyAssignments([partition]);
 
     private void Publish()
     {
@@ -170,7 +170,7 @@ internal sealed class TopicHosting(
         && !ReferenceEquals(before.Assignments.GetValueOrDefault(index), after.Assignments.GetValueOrDefault(index));
 
     /// <summary>Removes files of deleted topics that are not hosted. A directory unknown to the metadata is logged and kept.</summary>
-    public void RemoveLeftovers()
+    internal void RemoveLeftovers()
     {
         MetadataState state = cluster.Metadata.State;
         var known = state.Catalog.Topics.Select(t => DataDirectory.NameOf(t.Name, t.Id)).ToHashSet(StringComparer.Ordinal);

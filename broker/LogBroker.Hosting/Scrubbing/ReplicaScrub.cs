@@ -189,12 +189,12 @@ internal sealed class ReplicaScrub(ScrubParts parts, PartitionId id, Offset from
 }
 
 /// <summary>The components of a node that scrubbing uses.</summary>
-internal sealed record ScrubParts(LocalNode Self, LogScans Scans, ClusterView Cluster, CopyClient Copies, ReplicaStates States)
+public sealed record ScrubParts(LocalNode Self, LogScans Scans, ClusterView Cluster, CopyClient Copies, ReplicaStates States)
 {
-    public RemainingDamage Damage { get; } = new();
+    internal RemainingDamage Damage { get; } = new();
 
     /// <summary>The partitions that have a replica on this node, open or not, in the order in which they are scrubbed.</summary>
-    public IEnumerable<PartitionId> ReplicasOf(string? topicName) =>
+    internal IEnumerable<PartitionId> ReplicasOf(string? topicName) =>
         from topic in Cluster.HostedOrQuarantined.Topics
         where topicName is null || topic.Info.Name == topicName
         from partition in topic.Partitions
@@ -202,9 +202,9 @@ internal sealed record ScrubParts(LocalNode Self, LogScans Scans, ClusterView Cl
         orderby topic.Info.Id.Value, partition.Index
         select new PartitionId(topic.Info.Id, partition.Index);
 
-    public PartitionReplica? OpenReplica(PartitionId id) => Cluster.Hosted.Find(id)?.Replica;
+    internal PartitionReplica? OpenReplica(PartitionId id) => Cluster.Hosted.Find(id)?.Replica;
 
     /// <summary>Null also for a replica that is about to be closed.</summary>
-    public PartitionReplica? UsableReplica(PartitionId id) =>
+    internal PartitionReplica? UsableReplica(PartitionId id) =>
         OpenReplica(id) is { Log: { CloseReason: null, IsClosed: false } } replica ? replica : null;
 }

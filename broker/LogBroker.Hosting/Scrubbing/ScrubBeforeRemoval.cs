@@ -6,7 +6,7 @@ namespace LogBroker.Hosting;
 /// Scrubs a leader's replica before a change that only removes replicas, which may have the last intact copy of a batch (R38 in
 /// docs/internals/replication.md).
 /// </summary>
-internal sealed class ScrubBeforeRemoval(ScrubParts parts, ScrubDriver driver) : IReplicaPlugin
+public sealed class ScrubBeforeRemoval(ScrubParts parts, ScrubDriver driver) : IReplicaPlugin
 {
     private const int RetryMs = 10_000;
 

@@ -22,7 +22,7 @@ internal interface IScrubJob
 }
 
 /// <summary>Runs all scrubbing of a node: each job takes a step in turn (R69 in docs/internals/replication.md). Thread-safe.</summary>
-internal sealed class ScrubDriver(LocalNode self, IBrokerThreads threads)
+public sealed class ScrubDriver(LocalNode self, IBrokerThreads threads)
 {
     /// <summary>The pause when the process is out of descriptors.</summary>
     private const int PauseMs = 1_000;
@@ -31,7 +31,7 @@ internal sealed class ScrubDriver(LocalNode self, IBrokerThreads threads)
     private volatile IScrubJob[] _jobs = [];
     private long _nextRunMs;
 
-    public void Add(IScrubJob job)
+    internal void Add(IScrubJob job)
     {
         lock (_gate)
         {

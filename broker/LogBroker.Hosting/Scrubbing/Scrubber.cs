@@ -4,7 +4,7 @@ using LogBroker.Storage;
 namespace LogBroker.Hosting;
 
 /// <summary>Gives the <see cref="ScrubDriver"/> its cycle, retries and requested passes, and reports on them. Thread-safe.</summary>
-internal sealed class Scrubber : IScrubber
+public sealed class Scrubber : IScrubber
 {
     private const int FinishedPassesMax = 32;
 

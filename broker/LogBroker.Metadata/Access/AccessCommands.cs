@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Metadata;
 
 /// <summary>Changes users, ACLs and quotas through the controller. Thread-safe.</summary>
-internal sealed class AccessCommands(ClusterView cluster, Controller controller, ClusterFeatures features) : IAccess
+public sealed class AccessCommands(ClusterView cluster, Controller controller, ClusterFeatures features) : IAccess
 {
     private const int DecoyKeyBytes = 32;
 

@@ -9,7 +9,7 @@ namespace LogBroker.Metadata;
 /// Reads need no lock, because each value is replaced as a whole; writes happen only under <see cref="ChangeLock"/>.
 /// Topics must not be reported as missing before the node has read the metadata: check <see cref="NotReady"/>.
 /// </summary>
-internal sealed class ClusterView(NodeDefaults ownDefaults)
+public sealed class ClusterView(NodeDefaults ownDefaults)
 {
     private volatile MetadataLog? _metadata;
     private HostedTopics _hosted = HostedTopics.None;
@@ -66,7 +66,7 @@ internal sealed class ClusterView(NodeDefaults ownDefaults)
     public LimitCatalog TopicLimits { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = LimitCatalog.Empty;
 
     /// <summary>The defaults in this node's configuration.</summary>
-    public NodeDefaults OwnDefaults { get; } = ownDefaults;
+    internal NodeDefaults OwnDefaults { get; } = ownDefaults;
 
     /// <summary>The defaults in force. Published before the topics that follow them.</summary>
     public EffectiveDefaults Defaults { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } =
@@ -82,7 +82,7 @@ internal sealed class ClusterView(NodeDefaults ownDefaults)
     public IReadOnlyList<ClusterNode> Members => _members.Members;
 
     /// <summary>The removed nodes, each with the data directory it had at removal.</summary>
-    public IReadOnlyList<RemovedDirectory> Removed => _members.Removed;
+    internal IReadOnlyList<RemovedDirectory> Removed => _members.Removed;
 
     /// <summary>The number of nodes available for new topics' replicas; at least 1.</summary>
     public int NodeCount => Math.Max(1, _members.CountStaying(Nodes));
@@ -98,7 +98,7 @@ internal sealed class ClusterView(NodeDefaults ownDefaults)
     }
 
     /// <summary>The reason the node cannot serve as a member (yet, or any more), or null. Set by the tick thread.</summary>
-    public string? NotServingReason
+    internal string? NotServingReason
     {
         get => _notServingReason;
         set => _notServingReason = value;

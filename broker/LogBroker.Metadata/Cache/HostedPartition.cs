@@ -24,7 +24,7 @@ namespace LogBroker.Metadata;
 /// A start begins with it, and until it ends, the earlier state stays published. The deletion of its topic ends any state.
 /// A repair needs no operator; a recovery is an operator's decision. A quarantined replica is moved away only once it is open again.
 /// </summary>
-internal abstract class HostedPartition
+public abstract class HostedPartition
 {
     private HostedPartition(int index) => Index = index;
 
@@ -53,7 +53,7 @@ internal abstract class HostedPartition
         new(Index, Leader, View?.Epoch ?? Epoch.None, Offset.Zero, Offset.Zero, 0, State, CloseReason?.ToString() ?? View!.Detail);
 
     /// <summary>Two replicas never run on one log. A move stops its replica only after clients are sent elsewhere.</summary>
-    public bool MayBecome(HostedPartition next) => next == this || (this, next) switch
+    internal bool MayBecome(HostedPartition next) => next == this || (this, next) switch
     {
         _ when next.Index != Index => false,
         (Open, Elsewhere) => true,
@@ -62,7 +62,7 @@ internal abstract class HostedPartition
     };
 
     /// <summary>This node holds no replica.</summary>
-    internal sealed class Elsewhere(int index, RemotePartition remote) : HostedPartition(index)
+    public sealed class Elsewhere(int index, RemotePartition remote) : HostedPartition(index)
     {
         public override CloseReason? CloseReason => null;
 
@@ -74,7 +74,7 @@ internal abstract class HostedPartition
     }
 
     /// <summary>The replica runs. From when its log has a CloseReason until it is closed, clients are shown a quarantine.</summary>
-    internal sealed class Open(PartitionReplica replica) : HostedPartition(replica.Index)
+    public sealed class Open(PartitionReplica replica) : HostedPartition(replica.Index)
     {
         public override PartitionReplica Replica => replica;
 
@@ -109,7 +109,7 @@ internal abstract class HostedPartition
     /// <param name="index">Its index in the topic.</param>
     /// <param name="damage">The damage.</param>
     /// <param name="others">Where clients are sent; null if this is the only replica.</param>
-    internal sealed class Quarantined(int index, LogDamage damage, RemotePartition? others) : HostedPartition(index)
+    public sealed class Quarantined(int index, LogDamage damage, RemotePartition? others) : HostedPartition(index)
     {
         public LogDamage Damage => damage;
 
@@ -124,7 +124,7 @@ internal abstract class HostedPartition
     }
 
     /// <summary>This node should have a replica, but lacks the space or the descriptors to open it.</summary>
-    internal sealed class Postponed(int index, ResourceShortage shortage) : HostedPartition(index)
+    public sealed class Postponed(int index, ResourceShortage shortage) : HostedPartition(index)
     {
         public override CloseReason CloseReason => shortage;
 

@@ -4,14 +4,14 @@ using LogBroker.Protocol;
 namespace LogBroker.Metadata;
 
 /// <summary>A topic with its partitions on this node. Immutable.</summary>
-internal sealed record HostedTopic(TopicInfo Info, HostedPartition[] Partitions)
+public sealed record HostedTopic(TopicInfo Info, HostedPartition[] Partitions)
 {
     /// <summary>Misplaced keys matter only once the topic is compacted.</summary>
     private IReadOnlyDictionary<string, string> ShownOverrides => Info.Config is { HasMisplacedKeys: true, IsCompacted: false }
         ? Info.Overrides.Where(entry => entry.Key != TopicConfigKeys.MisplacedKeys).ToDictionary()
         : Info.Overrides;
 
-    public TopicDescription Describe() => new(
+    internal TopicDescription Describe() => new(
         Info.Name, Info.Id, Info.ReplicationFactor, ShownOverrides, Info.Config, [.. Partitions.Select(p => p.Describe())])
     {
         IgnoresCompressionType = Info.IgnoresCompressionType,
@@ -19,7 +19,7 @@ internal sealed record HostedTopic(TopicInfo Info, HostedPartition[] Partitions)
 }
 
 /// <summary>All topics of this node as of one metadata record; used for partition lookups. Immutable.</summary>
-internal sealed class HostedTopics
+public sealed class HostedTopics
 {
     private readonly FrozenDictionary<string, HostedTopic> _byName;
 

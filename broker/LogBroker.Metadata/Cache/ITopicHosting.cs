@@ -1,7 +1,7 @@
 namespace LogBroker.Metadata;
 
 /// <summary>Makes this node's replicas follow the committed metadata. Call it under <see cref="ChangeLock"/>.</summary>
-internal interface ITopicHosting
+public interface ITopicHosting
 {
     /// <summary>True while a full disk has postponed a replica's reassignment; the next <see cref="Reconcile"/> retries.</summary>
     bool HasPostponed { get; }

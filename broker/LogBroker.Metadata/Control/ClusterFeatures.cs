@@ -8,7 +8,7 @@ namespace LogBroker.Metadata;
 /// read that record; all others are rejected from then on. Its own state is only the features it has made the transport require of peers.
 /// Thread-safe.
 /// </summary>
-internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterView cluster, Controller controller, TickWatches watches)
+public sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterView cluster, Controller controller, TickWatches watches)
 {
     private const int RequestAttemptsMax = 5;
     private const int RequestTimeoutMs = 1_000;
@@ -19,7 +19,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
     public IReadOnlySet<ClusterFeature> InUse => cluster.FeaturesInUse;
 
     /// <summary>True when every member supports the feature, including members that are down.</summary>
-    public bool Supports(ClusterFeature feature) => Refusal(feature) is null;
+    internal bool Supports(ClusterFeature feature) => Refusal(feature) is null;
 
     /// <summary>
     /// Await this before writing data that needs a feature. Returns null once the metadata marks the feature as in use, else an error

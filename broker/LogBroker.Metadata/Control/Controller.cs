@@ -6,7 +6,7 @@ namespace LogBroker.Metadata;
 /// Changes the cluster metadata on the leader of the metadata log; other nodes redirect to that leader. Stateless.
 /// A change is validated and committed under <see cref="ChangeLock"/>, so nothing can change between the check and the commit.
 /// </summary>
-internal sealed class Controller(LocalNode self, ChangeLock changes, ClusterView cluster, ITopicHosting hosting)
+public sealed class Controller(LocalNode self, ChangeLock changes, ClusterView cluster, ITopicHosting hosting)
 {
     /// <summary>Runs a change under the lock. The change reads the metadata and commits the resulting records.</summary>
     public Task<Result<T>> Run<T>(CancellationToken cancellation, Func<Task<Result<T>>> change) =>

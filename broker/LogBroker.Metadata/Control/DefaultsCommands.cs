@@ -8,7 +8,7 @@ namespace LogBroker.Metadata;
 /// Writes the cluster's defaults on the controller: the changes that operators request, and those that follow from the members'
 /// configuration. docs/internals/defaults.md has the rules. Thread-safe.
 /// </summary>
-internal sealed class DefaultsCommands(
+public sealed class DefaultsCommands(
     LocalNode self, LogEnvironment logs, IBrokerThreads threads, ClusterView cluster, Controller controller, ClusterFeatures features)
     : IDefaults
 {
@@ -21,10 +21,10 @@ internal sealed class DefaultsCommands(
     public EffectiveDefaults Current => cluster.Defaults;
 
     /// <summary>The explicit values of this node, which it reports with its registration.</summary>
-    public ImmutableSortedDictionary<string, string> Own => cluster.OwnDefaults.Explicit;
+    internal ImmutableSortedDictionary<string, string> Own => cluster.OwnDefaults.Explicit;
 
     /// <summary>True while the controller would record this node's report.</summary>
-    public bool IsReportDue => Current.Stored is { } stored
+    internal bool IsReportDue => Current.Stored is { } stored
         ? !stored.HasReportOf(self.Id, Own)
         : cluster.Nodes.All(node => node.Supports(ClusterFeature.Defaults));
 
@@ -49,7 +49,7 @@ internal sealed class DefaultsCommands(
         });
 
     /// <summary>Stores this node's report and a member's, and what follows. Call within <see cref="Controller.Run{T}"/>.</summary>
-    public Task<BrokerError?> Store(NodeRegistration? registration) =>
+    internal Task<BrokerError?> Store(NodeRegistration? registration) =>
         DefaultsReports.Store(self, cluster.Metadata.State, registration, controller.CommitAndHost);
 
     /// <summary>Follows a change of the members, and repeats the report of a single node whose disk was full. Tick thread only.</summary>

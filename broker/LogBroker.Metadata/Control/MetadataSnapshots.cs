@@ -11,7 +11,7 @@ namespace LogBroker.Metadata;
 /// Each step follows from the log alone, so any controller continues after a crash. Rules R51 to R54 in docs/internals/replication.md.
 /// Ticks run on the tick thread, and at most one round runs at a time.
 /// </summary>
-internal sealed class MetadataSnapshots(
+public sealed class MetadataSnapshots(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, ChangeLock changes, ClusterView cluster,
     Controller controller, ITopicHosting hosting, ClusterFeatures features, TickWatches watches) : IReplicaPlugin
 {

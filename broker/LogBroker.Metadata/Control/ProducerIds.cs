@@ -6,7 +6,7 @@ namespace LogBroker.Metadata;
 /// Issues the ids of idempotent producers. An id has 62 random bits and nothing is stored, so any node can issue one, and a log that goes
 /// back repeats none. Thread-safe.
 /// </summary>
-internal static class ProducerIds
+public static class ProducerIds
 {
     /// <summary>The ids of transactions are smaller, as are the sequential ones of version 0.6.0.</summary>
     private const long RandomIdMin = 1L << 62;

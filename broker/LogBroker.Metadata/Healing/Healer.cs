@@ -8,7 +8,7 @@ namespace LogBroker.Metadata;
 /// target assignments, and plans each time from the metadata and fresh reports, so a new controller needs nothing from the old one.
 /// Driven by the tick thread; one check runs at a time. <see cref="Describe"/> may be called on any thread.
 /// </summary>
-internal sealed partial class Healer(
+public sealed partial class Healer(
     LocalNode self, PeerRouter peers, IBrokerThreads threads, ClusterView cluster, NodeOutages outages, LeaderLoads loads,
     BrokerMoves moves)
 {

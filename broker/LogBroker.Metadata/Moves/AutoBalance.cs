@@ -6,7 +6,7 @@ namespace LogBroker.Metadata;
 /// Rebalances automatically on the controller if <see cref="ClusterSettings.AutoBalance"/> is set: one move at a time, each planned from
 /// fresh sizes, and only after the cluster has been stable for a minute. Driven by the tick thread; one check runs at a time.
 /// </summary>
-internal sealed class AutoBalance(LocalNode self, IBrokerThreads threads, ClusterView cluster, ClusterSurvey survey, IMoves moves)
+public sealed class AutoBalance(LocalNode self, IBrokerThreads threads, ClusterView cluster, ClusterSurvey survey, IMoves moves)
 {
     private const int CheckMs = 5_000;
     private const int StableMsMin = 60_000;

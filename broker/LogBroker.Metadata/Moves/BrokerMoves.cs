@@ -8,7 +8,7 @@ namespace LogBroker.Metadata;
 /// Invariant: a rejected or no-op request writes no record, because from the first one on the metadata has the peers' addresses (rule
 /// R44 in docs/internals/replication.md).
 /// </summary>
-internal sealed class BrokerMoves(
+public sealed class BrokerMoves(
     LocalNode self, PeerRouter peers, ClusterView cluster, Controller controller, ClusterFeatures features, LeaderLoads loads,
     MoveReports reports, NodeOutages outages)
     : IMoves
@@ -74,7 +74,7 @@ internal sealed class BrokerMoves(
         : new MoveDecision(bytesPerSecond == cluster.MoveBytesPerSecond ? [] : [new MetadataRecord.MovesThrottled(bytesPerSecond)], []);
 
     /// <summary>Decides a change under the controller's lock and commits it, for a caller that needs no plan.</summary>
-    public async Task<BrokerError?> Change(Func<ClusterMap, Result<MoveDecision>> decide, CancellationToken cancellation)
+    internal async Task<BrokerError?> Change(Func<ClusterMap, Result<MoveDecision>> decide, CancellationToken cancellation)
     {
         Result<bool> changed = await controller.RunReconciled<bool>(cancellation, async () =>
         {

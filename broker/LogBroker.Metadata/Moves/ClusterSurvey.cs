@@ -6,10 +6,10 @@ namespace LogBroker.Metadata;
 internal sealed record ClusterCondition(ClusterLayout Layout, string? Problem);
 
 /// <summary>Collects the state of the cluster from all partition leaders. Stateless. Thread-safe.</summary>
-internal sealed class ClusterSurvey(LocalNode self, PeerRouter peers, ClusterView cluster, LeaderLoads loads)
+public sealed class ClusterSurvey(LocalNode self, PeerRouter peers, ClusterView cluster, LeaderLoads loads)
 {
     /// <summary>Takes one round trip, or a timeout if a node does not respond.</summary>
-    public async Task<ClusterCondition> Collect(CancellationToken cancellation)
+    internal async Task<ClusterCondition> Collect(CancellationToken cancellation)
     {
         LoadResponses responses = await loads.Query(onlyMoving: false, cancellation);
         ClusterMap map = ClusterMap.Of(self, peers, cluster);

@@ -16,7 +16,7 @@ internal sealed record LoadResponses(Dictionary<PartitionId, PartitionLoad> Part
 /// Requests the sizes and reassignment progress of the partitions that other nodes lead, and responds to such requests. Messages may be
 /// lost, so the requester waits up to a timeout and uses what has arrived. Thread-safe.
 /// </summary>
-internal sealed class LeaderLoads(LocalNode self, DiskSpaceGuard disk, PeerRouter peers, ClusterView cluster, TickWatches watches)
+public sealed class LeaderLoads(LocalNode self, DiskSpaceGuard disk, PeerRouter peers, ClusterView cluster, TickWatches watches)
 {
     private const int WaitMsMax = 1_500;
 
@@ -25,7 +25,7 @@ internal sealed class LeaderLoads(LocalNode self, DiskSpaceGuard disk, PeerRoute
     private long _lastQueryId;
 
     /// <summary>Queries all reachable nodes.</summary>
-    public async Task<LoadResponses> Query(bool onlyMoving, CancellationToken cancellation)
+    internal async Task<LoadResponses> Query(bool onlyMoving, CancellationToken cancellation)
     {
         NodeId[] requested = [.. cluster.Nodes.Where(ShouldQuery).Select(n => n.Node)];
         var responses = new LoadResponses(LocalLoads(onlyMoving).ToDictionary(l => l.Partition), [self.Id]);
@@ -76,7 +76,7 @@ internal sealed class LeaderLoads(LocalNode self, DiskSpaceGuard disk, PeerRoute
     }
 
     /// <summary>The size of a partition: as reported by its leader, else that of the local replica, else 0.</summary>
-    public Func<PartitionId, long> SizesFrom(LoadResponses responses)
+    internal Func<PartitionId, long> SizesFrom(LoadResponses responses)
     {
         Dictionary<PartitionId, long> localSizes = peers.All().ToDictionary(r => r.Id, r => r.Log.SizeBytes);
         return id => responses.Partitions.GetValueOrDefault(id)?.Bytes ?? localSizes.GetValueOrDefault(id);

@@ -7,7 +7,7 @@ namespace LogBroker.Metadata;
 /// docs/internals/replication.md). Used only from the tick thread. Checks only replicas with a pending reassignment, so it costs nothing
 /// when there is none.
 /// </summary>
-internal sealed class MoveCompletionReporter(
+public sealed class MoveCompletionReporter(
     LocalNode self, PeerRouter peers, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, ITopicHosting hosting,
     MoveCompletions moveCompletions)
 {

@@ -8,7 +8,7 @@ namespace LogBroker.Metadata;
 /// the metadata or reported again, so a new controller needs no state from the old one, and failed work is dropped. Thread-safe; one task
 /// runs at a time.
 /// </summary>
-internal sealed class MoveCompletions(LocalNode self, PeerRouter peers, IBrokerThreads threads, ClusterView cluster, Controller controller)
+public sealed class MoveCompletions(LocalNode self, PeerRouter peers, IBrokerThreads threads, ClusterView cluster, Controller controller)
 {
     /// <summary>Few enough to fit the smallest metadata log segment, however long their replica lists are.</summary>
     private const int BatchRecordsMax = 200;
@@ -53,7 +53,7 @@ internal sealed class MoveCompletions(LocalNode self, PeerRouter peers, IBrokerT
         Tick();
     }
 
-    public void Tick()
+    internal void Tick()
     {
         lock (_lock)
         {

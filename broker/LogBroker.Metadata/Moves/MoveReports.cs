@@ -6,7 +6,7 @@ namespace LogBroker.Metadata;
 /// Lists the reassignments that this node knows of. Leaders report their progress; without a report, this node explains what blocks the
 /// reassignment. Works without a controller. Stateless. Thread-safe.
 /// </summary>
-internal sealed class MoveReports(LocalNode self, PeerRouter peers, ClusterView cluster, LeaderLoads loads, TickWatches watches)
+public sealed class MoveReports(LocalNode self, PeerRouter peers, ClusterView cluster, LeaderLoads loads, TickWatches watches)
 {
     /// <summary>For how long a move is listed after it has ended: ten minutes.</summary>
     private const long EndedMsMax = 600_000;
@@ -14,7 +14,7 @@ internal sealed class MoveReports(LocalNode self, PeerRouter peers, ClusterView 
     private const int ViewWaitMs = 3_000;
 
     /// <summary>See <see cref="IMoves.List"/>.</summary>
-    public async Task<Result<MovesReport>> List(CancellationToken cancellation)
+    internal async Task<Result<MovesReport>> List(CancellationToken cancellation)
     {
         if (await UntilCurrent(cancellation) is { } notYet)
         {

@@ -6,13 +6,13 @@ namespace LogBroker.Metadata;
 /// Measures on the controller how long each member has been unreachable without a break (R72 in docs/internals/replication.md). Nothing is
 /// stored, so a new controller starts at zero. Thread-safe.
 /// </summary>
-internal sealed class NodeOutages(LocalNode self, PeerRouter peers, ClusterView cluster)
+public sealed class NodeOutages(LocalNode self, PeerRouter peers, ClusterView cluster)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, long> _sinceMs = [];
     private long? _restartedMs;
 
-    public bool IsEmpty
+    internal bool IsEmpty
     {
         get
         {
@@ -24,7 +24,7 @@ internal sealed class NodeOutages(LocalNode self, PeerRouter peers, ClusterView 
     }
 
     /// <summary>True if <see cref="Restart"/> was called within this time.</summary>
-    public bool WasRestartedWithin(long ms)
+    internal bool WasRestartedWithin(long ms)
     {
         lock (_lock)
         {
@@ -33,7 +33,7 @@ internal sealed class NodeOutages(LocalNode self, PeerRouter peers, ClusterView 
     }
 
     /// <summary>The milliseconds of a member's outage; null if it has none, and on any node but the controller.</summary>
-    public long? MsOf(NodeId node)
+    internal long? MsOf(NodeId node)
     {
         lock (_lock)
         {
@@ -42,7 +42,7 @@ internal sealed class NodeOutages(LocalNode self, PeerRouter peers, ClusterView 
     }
 
     /// <summary>Starts all outages again at zero.</summary>
-    public void Restart()
+    internal void Restart()
     {
         lock (_lock)
         {
@@ -51,7 +51,7 @@ internal sealed class NodeOutages(LocalNode self, PeerRouter peers, ClusterView 
         }
     }
 
-    public void Tick()
+    internal void Tick()
     {
         IReadOnlyList<ClusterNode> members = cluster.IsController ? cluster.Members : [];
         lock (_lock)

@@ -4,7 +4,7 @@ using LogBroker.Storage;
 namespace LogBroker.Metadata;
 
 /// <summary>Describes the current state of the cluster and this node for operators. Stateless. Thread-safe.</summary>
-internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, PeerRouter peers, DataDirectory directory, ClusterView cluster)
+public sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, PeerRouter peers, DataDirectory directory, ClusterView cluster)
 {
     public TopicLocator Locator { get; } = new(self, peers, cluster);
 

@@ -6,7 +6,7 @@ namespace LogBroker.Metadata;
 /// Waits until leaders have reported their replicas' progress again, so that a verdict rests on nothing older than the request for it
 /// (R62). Stateless. Thread-safe. Rules: docs/internals/replication.md.
 /// </summary>
-internal sealed class LeaderReports(LocalNode self, PeerRouter peers, TickWatches watches)
+public sealed class LeaderReports(LocalNode self, PeerRouter peers, TickWatches watches)
 {
     private const int PeersWaitMs = 2_000;
 

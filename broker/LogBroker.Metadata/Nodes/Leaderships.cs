@@ -7,7 +7,7 @@ namespace LogBroker.Metadata;
 /// case the replica stops appends, waits up to a timeout for the successor to catch up, and resigns (R18). R-numbers are rules in
 /// docs/internals/replication.md. Its only state is the tick count; all but <see cref="Tick"/> may be called on any thread.
 /// </summary>
-internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView cluster, Controller controller, TickWatches watches)
+public sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView cluster, Controller controller, TickWatches watches)
 {
     /// <summary>How long a request waits for a leader to be elected, in milliseconds.</summary>
     public const int LeaderWaitMs = 3_000;

@@ -9,7 +9,7 @@ namespace LogBroker.Metadata;
 /// removed. Ticks run on the tick thread, everything else under <see cref="ChangeLock"/>.
 /// A list is used before it is stored. After a crash the node has an older one, which any peer brings up to date.
 /// </summary>
-internal sealed class MemberListSync(
+public sealed class MemberListSync(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
     ClusterView cluster)
 {
@@ -55,7 +55,7 @@ internal sealed class MemberListSync(
     }
 
     /// <summary>Checks for pending work. Runs on the tick thread, once the node has its metadata log.</summary>
-    public void Tick()
+    internal void Tick()
     {
         _ticks++;
         if (!_isBusy && (HasMetadataChanged || !ReferenceEquals(Nodes.CurrentMembers, _seen) || (_needsStore && _ticks % RetryTicks == 0)))
@@ -67,7 +67,7 @@ internal sealed class MemberListSync(
 
     /// <summary>Stores a member list, unless it adds nothing to the configuration. Call under the lock.</summary>
     /// <exception cref="DiskException">The file system refused.</exception>
-    public void Store(ClusterMembers members)
+    internal void Store(ClusterMembers members)
     {
         if (members.HasDynamicMembership || members.Restores > 0 || members.FencedAt != Epoch.None || self.Settings.Cluster!.Join.Count > 0)
         {

@@ -11,7 +11,7 @@ namespace LogBroker.Metadata;
 /// Invariants: a node persists its membership before it hosts any of the cluster's data, and a node that has seen a cluster whose
 /// membership changed after bootstrap never takes part in another bootstrap.
 /// </summary>
-internal sealed class Membership(
+public sealed class Membership(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
     ClusterView cluster, Controller controller, Func<Task<BrokerError?>> openMetadata, DefaultsCommands defaults)
 {

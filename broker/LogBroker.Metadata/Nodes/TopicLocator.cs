@@ -6,7 +6,7 @@ namespace LogBroker.Metadata;
 /// Reports the leaders and replicas of a topic's partitions. Clients request this often, so it reads published state and never blocks.
 /// A leader is always reported with its epoch, because clients use it for fencing. Stateless. Thread-safe.
 /// </summary>
-internal sealed class TopicLocator(LocalNode self, PeerRouter peers, ClusterView cluster)
+public sealed class TopicLocator(LocalNode self, PeerRouter peers, ClusterView cluster)
 {
     /// <summary>Implements <c>IBroker.Locate</c>.</summary>
     public TopicLocations? Locate(string topic)

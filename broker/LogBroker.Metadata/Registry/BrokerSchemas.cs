@@ -4,7 +4,7 @@ using LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Metadata;
 
 /// <summary>Implements <see cref="ISchemas"/>. Thread-safe.</summary>
-internal sealed class BrokerSchemas(
+public sealed class BrokerSchemas(
     ClusterView cluster, Func<Task<BrokerError?>> passBarrier, TickWatches watches, RegistryCommands commands) : ISchemas
 {
     /// <summary>Long enough for a node that has just started to learn of the others.</summary>

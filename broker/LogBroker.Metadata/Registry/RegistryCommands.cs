@@ -5,7 +5,7 @@ using LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Metadata;
 
 /// <summary>Carries changes of the schema registry from any node to the controller, and executes them there. Thread-safe.</summary>
-internal sealed class RegistryCommands(
+public sealed class RegistryCommands(
     LocalNode self, PeerRouter peers, IBrokerThreads threads, ClusterView cluster, Controller controller, TickWatches watches,
     SchemaIdSkip skip)
 {
@@ -25,7 +25,7 @@ internal sealed class RegistryCommands(
     private NodeId Leader => self.IsStandalone ? self.Id : cluster.Controller;
 
     /// <summary>Implements <see cref="ISchemas.Change"/>. Only a deletion is not repeated after a lost response.</summary>
-    public async Task<Result<RegistryOutcome>> Send(RegistryCommand command, CancellationToken cancellation)
+    internal async Task<Result<RegistryOutcome>> Send(RegistryCommand command, CancellationToken cancellation)
     {
         long deadlineMs = self.MonotonicMs + RetryForMs;
         BrokerError? unknown = null;

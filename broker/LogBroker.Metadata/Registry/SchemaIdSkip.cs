@@ -9,7 +9,7 @@ namespace LogBroker.Metadata;
 /// docs/internals/registry.md). The skip is due until the log has one from an epoch after the loss, so a crash cannot forget it, and the
 /// nodes of a cluster do not repeat it.
 /// </summary>
-internal sealed class SchemaIdSkip(LocalNode self, IStateStore state, IBrokerThreads threads, ClusterView cluster, Controller controller)
+public sealed class SchemaIdSkip(LocalNode self, IStateStore state, IBrokerThreads threads, ClusterView cluster, Controller controller)
 {
     /// <summary>Only the clock tells two restores of one copy apart. The second begins one id later for each such interval.</summary>
     private const int MsPerId = 100;
@@ -26,7 +26,7 @@ internal sealed class SchemaIdSkip(LocalNode self, IStateStore state, IBrokerThr
     private volatile int _checkedEpoch;
 
     /// <summary>Call it on the controller, under its lock.</summary>
-    public bool IsDue
+    internal bool IsDue
     {
         get
         {
@@ -37,7 +37,7 @@ internal sealed class SchemaIdSkip(LocalNode self, IStateStore state, IBrokerThr
     }
 
     /// <summary>Returns the last id to skip: at least a recovery's gap after the highest, and congruent to the clock.</summary>
-    public static int LastSkipped(int highestId, long nowMs)
+    internal static int LastSkipped(int highestId, long nowMs)
     {
         long least = (long)highestId + RegistryLimits.RecoveryIdGap;
         long toClock = ((nowMs / MsPerId) - least) % ClockIds;
@@ -45,7 +45,7 @@ internal sealed class SchemaIdSkip(LocalNode self, IStateStore state, IBrokerThr
     }
 
     /// <summary>Retires only the last id, so that a lost schema can be imported with its own. Needs the controller's lock.</summary>
-    public Task<BrokerError?> Commit()
+    internal Task<BrokerError?> Commit()
     {
         int last = LastSkipped(cluster.Metadata.State.Schemas.HighestGivenId, self.WallClockMs);
         var retired = new RegistryChange.Types.IdsRetired
@@ -57,7 +57,7 @@ internal sealed class SchemaIdSkip(LocalNode self, IStateStore state, IBrokerThr
     }
 
     /// <summary>A cluster does not wait for a registration, because a node that joins later does not know of the loss.</summary>
-    public void Tick()
+    internal void Tick()
     {
         if (_isCommitting || self.MonotonicMs < _retryAtMs
             || cluster.MetadataIfBootstrapped?.Replica.View is not { Serves: true } view || view.Epoch.Value == _checkedEpoch)

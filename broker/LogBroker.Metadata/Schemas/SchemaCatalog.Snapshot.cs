@@ -85,7 +85,7 @@ public sealed partial record SchemaCatalog
     }
 
     /// <summary>Changes that give an empty registry these subjects, and the ids that are taken. A schema follows its references.</summary>
-    internal List<RegistryChange> ToChanges()
+    public List<RegistryChange> ToChanges()
     {
         RegistryChange.Types.IdsRetired taken = Retired.With(DeletedSchemas().Select(entry => entry.Schema.Id)).ToWire();
         List<RegistryChange> changes =

@@ -135,7 +135,7 @@ public sealed partial record SchemaCatalog
     internal SchemaEntry? OwnerOf(Guid schemaGuid) => ByGuid.TryGetValue(schemaGuid, out var ids) ? ById[ids[0]] : null;
 
     /// <summary>An id that was never given: the one after the highest, unless an import has taken the last number.</summary>
-    internal int NextId() => HighestId < int.MaxValue
+    public int NextId() => HighestId < int.MaxValue
         ? (int)HighestId + 1
         : Enumerable.Range(1, int.MaxValue).First(id => !ById.ContainsKey(id) && !Retired.Contains(id));
 
@@ -144,7 +144,7 @@ public sealed partial record SchemaCatalog
         this with { HighestId = Math.Max(HighestId, highestKnown) + RegistryLimits.RecoveryIdGap, SkippedInEpoch = Epoch.None };
 
     /// <summary>What a change adds to <see cref="LoggedBytes"/>.</summary>
-    internal static long LoggedBytesOf(RegistryChange change) => change.CalculateSize() + OverheadBytes;
+    public static long LoggedBytesOf(RegistryChange change) => change.CalculateSize() + OverheadBytes;
 
     /// <summary>Applies a change that <see cref="SchemaRules"/> has planned from this catalog.</summary>
     internal SchemaCatalog With(RegistryChange change, long offset)

@@ -31,7 +31,7 @@ public sealed class AccessRules
     /// <summary>True if an ACL denies something to a group.</summary>
     public bool HasGroupDeny => _groupDenies > 0;
 
-    internal IEnumerable<AccessRule> All => _rules.Values.SelectMany(byPrincipal => byPrincipal.Values).SelectMany(rules => rules);
+    public IEnumerable<AccessRule> All => _rules.Values.SelectMany(byPrincipal => byPrincipal.Values).SelectMany(rules => rules);
 
     /// <summary>The bit of an operation.</summary>
     public static int BitOf(AccessOperation operation) => 1 << (int)operation;

@@ -90,7 +90,7 @@ public sealed record AccessState
     }
 
     /// <summary>The changes that add one of the ACLs to another state, with its sources.</summary>
-    internal IEnumerable<AccessChange.OfRule> AdditionsOf(AccessRule rule) =>
+    public IEnumerable<AccessChange.OfRule> AdditionsOf(AccessRule rule) =>
         MirrorSources.TryGetValue(rule, out ImmutableHashSet<string>? sources)
             ? sources.Order(StringComparer.Ordinal).Select(source => new AccessChange.OfRule(rule, IsAdded: true) { MirrorSource = source })
             : [new AccessChange.OfRule(rule, IsAdded: true)];

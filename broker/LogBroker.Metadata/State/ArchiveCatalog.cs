@@ -6,7 +6,7 @@ using LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Metadata;
 
 /// <summary>What the metadata log says about the cluster's store. Immutable. Rules: docs/internals/archive.md.</summary>
-internal sealed record ArchiveCatalog
+public sealed record ArchiveCatalog
 {
     public static ArchiveCatalog Empty { get; } = new();
 
@@ -23,7 +23,7 @@ internal sealed record ArchiveCatalog
     public ImmutableList<ArchiveRemoval> Removals { get; init; } = [];
 
     /// <summary>Gives a topic the archive that its configuration calls for, as of the metadata record at an offset.</summary>
-    public static TopicInfo Configured(TopicInfo topic, long offset)
+    internal static TopicInfo Configured(TopicInfo topic, long offset)
     {
         TopicArchive archive = topic.Archive;
         if (topic.Config.IsArchived != (archive.Generation != TopicArchive.NoGeneration))
@@ -36,7 +36,7 @@ internal sealed record ArchiveCatalog
     }
 
     /// <summary>A compacted topic may have backups. It may be compacted by the defaults alone.</summary>
-    public static TopicInfo MarkedIfCompacted(TopicInfo topic) => topic.Config.IsCompacted && !topic.Archive.MayHaveObjects
+    internal static TopicInfo MarkedIfCompacted(TopicInfo topic) => topic.Config.IsCompacted && !topic.Archive.MayHaveObjects
         ? topic with { Archive = topic.Archive with { MayHaveObjects = true } }
         : topic;
 
@@ -44,7 +44,7 @@ internal sealed record ArchiveCatalog
     public bool HasTakenOver(ByteString cluster) => Restore?.TakenOver.Contains(cluster) == true;
 
     /// <summary>Adds the objects that a topic no longer has after a change, or after its deletion.</summary>
-    public ArchiveCatalog After(TopicInfo before, TopicInfo? after, long offset, long timeMs)
+    internal ArchiveCatalog After(TopicInfo before, TopicInfo? after, long offset, long timeMs)
     {
         TopicArchive archive = before.Archive;
         var removal = new ArchiveRemoval(before.Id, Generation: null, archive, timeMs, offset);
@@ -69,14 +69,14 @@ internal sealed record ArchiveCatalog
     }
 
     /// <summary>Forgets the removal that the record at an offset made, if there is one.</summary>
-    public ArchiveCatalog WithoutRemoval(long offset)
+    internal ArchiveCatalog WithoutRemoval(long offset)
     {
         int index = Removals.FindIndex(removal => removal.Offset == offset);
         return index < 0 ? this : this with { Removals = Removals.RemoveAt(index) };
     }
 
     /// <summary>Applies a record, and passes the topics that it changes to <paramref name="put"/>.</summary>
-    public ArchiveCatalog With(ArchiveChange change, Func<TopicId, TopicInfo?> find, Action<TopicInfo> put)
+    internal ArchiveCatalog With(ArchiveChange change, Func<TopicId, TopicInfo?> find, Action<TopicInfo> put)
     {
         switch (change)
         {
@@ -130,7 +130,7 @@ internal sealed record ArchiveCatalog
 /// <param name="Archive">The topic's archive before that record.</param>
 /// <param name="TimeMs">The record's time.</param>
 /// <param name="Offset">The record's offset, which identifies the removal.</param>
-internal sealed record ArchiveRemoval(TopicId Topic, long? Generation, TopicArchive Archive, long TimeMs, long Offset)
+public sealed record ArchiveRemoval(TopicId Topic, long? Generation, TopicArchive Archive, long TimeMs, long Offset)
 {
     /// <summary>Stands for the topic's backups, which belong to no generation.</summary>
     public const long Backups = TopicArchive.NoGeneration;

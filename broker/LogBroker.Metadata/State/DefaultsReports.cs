@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Metadata;
 
 /// <summary>Stores the nodes' configured defaults: on the controller, and on a single node before it hosts any topic.</summary>
-internal static class DefaultsReports
+public static class DefaultsReports
 {
     /// <summary>Commits this node's report and a member's, and what follows from them.</summary>
     public static async Task<BrokerError?> Store(

@@ -8,33 +8,33 @@ namespace LogBroker.Metadata;
 /// be older than a limit, so a check refuses only what breaks it further. Immutable.
 /// </summary>
 /// <param name="all">In order of prefix.</param>
-internal sealed class LimitCatalog(PrefixLimits[] all)
+public sealed class LimitCatalog(PrefixLimits[] all)
 {
-    public static LimitCatalog Empty { get; } = new([]);
+    internal static LimitCatalog Empty { get; } = new([]);
 
     public IReadOnlyList<PrefixLimits> All => all;
 
     /// <summary>The topics to which limits apply.</summary>
-    public static IEnumerable<TopicInfo> TopicsOf(PrefixLimits limits, TopicCatalog catalog) =>
+    internal static IEnumerable<TopicInfo> TopicsOf(PrefixLimits limits, TopicCatalog catalog) =>
         catalog.StartingWith(limits.Prefix == PrefixLimits.AllTopics ? "" : limits.Prefix).Where(topic => !topic.IsInternal);
 
     public PrefixLimits? Find(string prefix) => Array.Find(all, limits => limits.Prefix == prefix);
 
-    public LimitCatalog With(PrefixLimits limits)
+    internal LimitCatalog With(PrefixLimits limits)
     {
         IEnumerable<PrefixLimits> changed = all.Where(other => other.Prefix != limits.Prefix).Append(limits);
         return new([.. changed.Where(each => !each.IsEmpty).OrderBy(each => each.Prefix, StringComparer.Ordinal)]);
     }
 
     /// <summary>The fewest replicas that all limits allow a topic.</summary>
-    public int ReplicasMinOf(string topic) => Matching(topic).Max(limits => limits.ReplicasMin) ?? 1;
+    internal int ReplicasMinOf(string topic) => Matching(topic).Max(limits => limits.ReplicasMin) ?? 1;
 
     /// <summary>Checks the partitions of a new topic, or those that are added to one.</summary>
     /// <param name="topic">The topic, with the replication factor of the new partitions.</param>
     /// <param name="added">The number of new partitions.</param>
     /// <param name="catalog">The topics before the change.</param>
     /// <param name="uncommitted">Other topics that are being created.</param>
-    public BrokerError? CheckNewPartitions(TopicInfo topic, int added, TopicCatalog catalog, params IReadOnlyList<TopicInfo> uncommitted)
+    internal BrokerError? CheckNewPartitions(TopicInfo topic, int added, TopicCatalog catalog, params IReadOnlyList<TopicInfo> uncommitted)
     {
         if (added <= 0)
         {
@@ -57,11 +57,11 @@ internal sealed class LimitCatalog(PrefixLimits[] all)
     }
 
     /// <summary>Checks a new configuration of an existing topic.</summary>
-    public BrokerError? CheckConfig(TopicInfo topic, TopicConfig after) =>
+    internal BrokerError? CheckConfig(TopicInfo topic, TopicConfig after) =>
         topic.Config.Durability == TopicDurability.Memory ? null : CheckDurability(topic.Name, after);
 
     /// <summary>Checks a reassignment. A partition may always keep its number of replicas, so healing and cancelling pass.</summary>
-    public BrokerError? CheckTarget(PartitionInfo partition, int replicas) =>
+    internal BrokerError? CheckTarget(PartitionInfo partition, int replicas) =>
         replicas >= Math.Min(partition.Nodes.Count, partition.FinalNodes.Count) ? null : CheckReplicas(partition.Topic.Name, replicas);
 
     private static BrokerError Violation(PrefixLimits limits, string topic, string limit, string reason, string wayOut) => new(

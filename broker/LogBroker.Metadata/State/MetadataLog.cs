@@ -9,7 +9,7 @@ namespace LogBroker.Metadata;
 /// record prevents startup.
 /// Ownership: one caller at a time, under <see cref="ChangeLock"/>.
 /// </summary>
-internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threads, NodeSettings settings)
+public sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threads, NodeSettings settings)
 {
     /// <summary>Timeout for a majority to commit a change. A single-node cluster waits only for its disk.</summary>
     private const int CommitMsMax = 10_000;
@@ -23,16 +23,16 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
     /// <summary>The state built from the records applied so far. Loading a snapshot replaces the object.</summary>
     public MetadataState State => Replay.State;
 
-    public PreviousCredentials PreviousCredentials => Replay.PreviousCredentials;
+    internal PreviousCredentials PreviousCredentials => Replay.PreviousCredentials;
 
     /// <summary>The newest whole snapshot among the applied records, or null. Any thread.</summary>
-    public SnapshotRange? Snapshot => Replay.Snapshot;
+    internal SnapshotRange? Snapshot => Replay.Snapshot;
 
     /// <summary>The size of the applied records after <see cref="Snapshot"/>. Any thread.</summary>
-    public long BytesAfterSnapshot => Replay.BytesAfterSnapshot;
+    internal long BytesAfterSnapshot => Replay.BytesAfterSnapshot;
 
     /// <summary>The largest batch that a change may have.</summary>
-    public int BatchBytesMax => Math.Min(Limits.BatchBytesDefault, replica.Topic.Config.AppendBytesMax);
+    internal int BatchBytesMax => Math.Min(Limits.BatchBytesDefault, replica.Topic.Config.AppendBytesMax);
 
     private MetadataReplay Replay { get; init; } =
         new(new MetadataState(NodeDefaults.Of(settings), replica.Topic), settings.SupportedFeatures);
@@ -51,7 +51,7 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
     /// Like <see cref="Change"/>, but with a batch for each record, and all in flight together. After an error any of them may be in the
     /// log.
     /// </summary>
-    public async Task<BrokerError?> ChangeEach(IEnumerable<MetadataRecord> records, long nowMs)
+    internal async Task<BrokerError?> ChangeEach(IEnumerable<MetadataRecord> records, long nowMs)
     {
         Epoch epoch = replica.View.Epoch; // so that no other leader's records come between them
         List<Result<AwaitableProduce>> appends = [];

@@ -11,7 +11,7 @@ namespace LogBroker.Metadata;
 /// </summary>
 /// <param name="state">The state before the first record.</param>
 /// <param name="features">The features that this node supports.</param>
-internal sealed class MetadataReplay(MetadataState state, IReadOnlyList<ClusterFeature> features)
+public sealed class MetadataReplay(MetadataState state, IReadOnlyList<ClusterFeature> features)
 {
     /// <summary>What a record in a batch of its own takes in the log, beside its value.</summary>
     private const int RecordOverheadBytes = 70;
@@ -25,7 +25,7 @@ internal sealed class MetadataReplay(MetadataState state, IReadOnlyList<ClusterF
     /// <summary>The state at <see cref="Applied"/>. Loading a snapshot replaces the object.</summary>
     public MetadataState State { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = state;
 
-    public PreviousCredentials PreviousCredentials { get; } = new();
+    internal PreviousCredentials PreviousCredentials { get; } = new();
 
     /// <summary>Records before this offset are applied.</summary>
     public Offset Applied { get; private set; }
@@ -34,7 +34,7 @@ internal sealed class MetadataReplay(MetadataState state, IReadOnlyList<ClusterF
     public SnapshotRange? Snapshot { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>The size of the applied records after <see cref="Snapshot"/>.</summary>
-    public long BytesAfterSnapshot { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+    internal long BytesAfterSnapshot { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>Begins with the state before the first record, to read a log or a backup that no replica has open.</summary>
     public static MetadataReplay Begin(
@@ -161,4 +161,4 @@ internal sealed class MetadataReplay(MetadataState state, IReadOnlyList<ClusterF
 /// <param name="Start">The offset of its first part. It has the state of the records before that.</param>
 /// <param name="End">The offset after its last part.</param>
 /// <param name="Bytes">Its size.</param>
-internal sealed record SnapshotRange(Offset Start, Offset End, int Bytes);
+public sealed record SnapshotRange(Offset Start, Offset End, int Bytes);

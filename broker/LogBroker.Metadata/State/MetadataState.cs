@@ -32,14 +32,14 @@ public sealed partial class MetadataState(NodeDefaults ownDefaults, TopicInfo me
     public SchemaCatalog Schemas => _schemas ?? SchemaCatalog.Empty;
 
     /// <summary>The store of the archive, and the restore from it. Thread-safe.</summary>
-    internal ArchiveCatalog Archive { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } =
+    public ArchiveCatalog Archive { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } =
         ArchiveCatalog.Empty;
 
     /// <summary>The definitions of queues.</summary>
-    internal QueueCatalog Queues { get; private set; } = QueueCatalog.Empty;
+    public QueueCatalog Queues { get; private set; } = QueueCatalog.Empty;
 
     /// <summary>The limits for prefixes of topic names.</summary>
-    internal LimitCatalog TopicLimits { get; private set; } = LimitCatalog.Empty;
+    public LimitCatalog TopicLimits { get; private set; } = LimitCatalog.Empty;
 
     /// <summary>The members that registered, in order of id.</summary>
     public IReadOnlyCollection<NodeRecord> Nodes => _nodes.Values;
@@ -169,10 +169,10 @@ public sealed partial class MetadataState(NodeDefaults ownDefaults, TopicInfo me
     }
 
     /// <summary>All partitions, that of the metadata log first.</summary>
-    internal IEnumerable<PartitionInfo> Partitions => Catalog.Topics.Prepend(MetadataTopic).SelectMany(PartitionInfo.AllOf);
+    public IEnumerable<PartitionInfo> Partitions => Catalog.Topics.Prepend(MetadataTopic).SelectMany(PartitionInfo.AllOf);
 
     /// <summary>Finds a partition, including that of the metadata log; null if there is none.</summary>
-    internal PartitionInfo? Find(PartitionId id) =>
+    public PartitionInfo? Find(PartitionId id) =>
         Topic(id.Topic) is { } topic && (uint)id.Index < (uint)topic.PartitionCount ? new PartitionInfo(topic, id.Index) : null;
 
     private void ApplyToArchive(Protocol.Peer.V1.ArchiveChange change)

@@ -3,37 +3,37 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Metadata;
 
 /// <summary>Log messages for membership changes and reassignments; event ids 3080 to 3089.</summary>
-internal static partial class MoveLog
+public static partial class MoveLog
 {
     [LoggerMessage(3080, LogLevel.Information, "Node {Node} at {Address} is added: it may join with an empty data directory")]
-    public static partial void NodeAdded(ILogger log, int node, string address);
+    internal static partial void NodeAdded(ILogger log, int node, string address);
 
     [LoggerMessage(3081, LogLevel.Information, "Node {Node} will be removed as soon as it has no replicas")]
-    public static partial void NodeLeaving(ILogger log, int node);
+    internal static partial void NodeLeaving(ILogger log, int node);
 
     [LoggerMessage(3082, LogLevel.Information, "Node {Node} stays: its removal was cancelled")]
-    public static partial void NodeStays(ILogger log, int node);
+    internal static partial void NodeStays(ILogger log, int node);
 
     [LoggerMessage(3083, LogLevel.Information, "Node {Node} is removed from the cluster")]
-    public static partial void NodeRemoved(ILogger log, int node);
+    internal static partial void NodeRemoved(ILogger log, int node);
 
     [LoggerMessage(3084, LogLevel.Information, "Reassigning partition {Partition} to nodes {Nodes}")]
-    public static partial void Reassigning(ILogger log, string partition, string nodes);
+    internal static partial void Reassigning(ILogger log, string partition, string nodes);
 
     [LoggerMessage(3085, LogLevel.Information, "Reassignment of partition {Partition} finished: it is on nodes {Nodes}")]
-    public static partial void Completed(ILogger log, string partition, string nodes);
+    internal static partial void Completed(ILogger log, string partition, string nodes);
 
     [LoggerMessage(3086, LogLevel.Information, "Deleted the local replica of partition {Partition}: it is assigned to nodes {Nodes}")]
     public static partial void ReplicaDeleted(ILogger log, string partition, string nodes);
 
     [LoggerMessage(3087, LogLevel.Information, "Moves copy at most {BytesPerSecond} bytes a second on each node; 0 is no limit")]
-    public static partial void Throttled(ILogger log, long bytesPerSecond);
+    internal static partial void Throttled(ILogger log, long bytesPerSecond);
 
     [LoggerMessage(3088, LogLevel.Warning, "Cannot apply the reassignment of {Partition} to the local replica: {Reason}; will retry")]
     public static partial void NotApplied(ILogger log, string partition, string reason);
 
     /// <summary>Logs the records that the controller has just committed.</summary>
-    public static void Committed(ILogger log, MetadataState state, IEnumerable<MetadataRecord> records)
+    internal static void Committed(ILogger log, MetadataState state, IEnumerable<MetadataRecord> records)
     {
         foreach (MetadataRecord record in records)
         {

@@ -5,7 +5,7 @@ namespace LogBroker.Metadata;
 /// <summary>A partition in the metadata log, with its current and target assignments. Immutable.</summary>
 /// <param name="Topic">Its topic.</param>
 /// <param name="Index">Its index in the topic.</param>
-internal readonly record struct PartitionInfo(TopicInfo Topic, int Index)
+public readonly record struct PartitionInfo(TopicInfo Topic, int Index)
 {
     public PartitionId Id => new(Topic.Id, Index);
 
@@ -42,7 +42,7 @@ internal readonly record struct PartitionInfo(TopicInfo Topic, int Index)
     public VoterSets VoterSetsOf(VoterSets? ofMarker) => ofMarker ?? VoterSets.Of(Topic.Placements[Index].Nodes);
 
     /// <summary>The topic with a new target assignment for this partition.</summary>
-    public TopicInfo WithTarget(ReplicaAssignment target, long timeMs) =>
+    internal TopicInfo WithTarget(ReplicaAssignment target, long timeMs) =>
         Topic with
         {
             Assignments = Topic.Assignments.SetItem(
@@ -50,7 +50,7 @@ internal readonly record struct PartitionInfo(TopicInfo Topic, int Index)
         };
 
     /// <summary>The topic after a recovery of this partition. It keeps its replication factor, to which the partition returns.</summary>
-    public TopicInfo WithRecovery(ReplicaAssignment current, RecoveredEnd end) => WithCompleted(current, end.AtMs) with
+    internal TopicInfo WithRecovery(ReplicaAssignment current, RecoveredEnd end) => WithCompleted(current, end.AtMs) with
     {
         ReplicationFactor = Topic.ReplicationFactor,
         RecoveredEnds = Topic.RecoveredEnds.SetItem(Index, [.. Topic.RecoveredEnds.GetValueOrDefault(Index) ?? [], end]),
@@ -60,7 +60,7 @@ internal readonly record struct PartitionInfo(TopicInfo Topic, int Index)
     };
 
     /// <summary>The topic after a reassignment of this partition completes; later ones stay pending.</summary>
-    public TopicInfo WithCompleted(ReplicaAssignment current, long timeMs)
+    internal TopicInfo WithCompleted(ReplicaAssignment current, long timeMs)
     {
         var after = new PartitionAssignments(current, [.. Assignments.Pending.Where(w => w.ReassignmentId > current.ReassignmentId)])
         {

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Metadata;
 
 /// <summary>All queue definitions as of one metadata record. Immutable.</summary>
-internal sealed class QueueCatalog(
+public sealed class QueueCatalog(
     ImmutableSortedDictionary<string, QueueInfo> byName, ImmutableDictionary<TopicId, ImmutableSortedSet<string>> byTopic)
 {
     private static readonly ImmutableSortedSet<string> NoNames = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
@@ -21,7 +21,7 @@ internal sealed class QueueCatalog(
     public IEnumerable<QueueInfo> Reading(TopicId topic) => byTopic.GetValueOrDefault(topic, NoNames).Select(name => byName[name]);
 
     /// <summary>Replaces a definition. One that neither exists nor has settings is removed.</summary>
-    public QueueCatalog With(QueueInfo queue)
+    internal QueueCatalog With(QueueInfo queue)
     {
         ImmutableDictionary<TopicId, ImmutableSortedSet<string>> index = byTopic;
         foreach (QueueTopic topic in Find(queue.Name)?.Topics ?? [])
@@ -39,6 +39,6 @@ internal sealed class QueueCatalog(
     }
 
     /// <summary>Removes a deleted topic from all queues.</summary>
-    public QueueCatalog Without(TopicId topic, long version) => Reading(topic).Aggregate(
+    internal QueueCatalog Without(TopicId topic, long version) => Reading(topic).Aggregate(
         this, (catalog, queue) => catalog.With(queue with { Topics = [.. queue.Topics.Where(t => t.Id != topic)], Version = version }));
 }

@@ -10,7 +10,7 @@ namespace LogBroker.Metadata;
 public sealed record QueueInfo(string Name, bool Exists, IReadOnlyDictionary<string, string> Overrides, IReadOnlyList<QueueTopic> Topics)
 {
     /// <summary>The offset of the metadata record that last changed it; 0 if it is not stored.</summary>
-    internal long Version { get; init; }
+    public long Version { get; init; }
 
     /// <summary>Where the queue starts in a partition; null if it does not read the topic.</summary>
     public QueueStart? StartOf(PartitionId partition) => Topics.FirstOrDefault(t => t.Id == partition.Topic)?.StartOf(partition.Index);
@@ -41,5 +41,5 @@ public sealed record QueueTopic(TopicId Id, long Generation, IReadOnlyList<Queue
 public readonly record struct QueueStart(long Generation, long Offset)
 {
     /// <summary>Stands for the offset of a metadata record that is not written yet.</summary>
-    internal const long NewGeneration = -1;
+    public const long NewGeneration = -1;
 }

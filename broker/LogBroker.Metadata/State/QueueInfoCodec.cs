@@ -5,7 +5,7 @@ using LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Metadata;
 
 /// <summary>Encodes a queue's definition for the metadata log and for the controller. Pure.</summary>
-internal static class QueueInfoCodec
+public static class QueueInfoCodec
 {
     /// <summary>0.6.0 refuses every change of a queue that stores an unknown key, so these have a field that it ignores.</summary>
     private static readonly string[] AddedKeys = [NewQueueSettings.IdKey, NewQueueSettings.ExpiryKey, NewQueueSettings.TtlKey];
@@ -14,9 +14,9 @@ internal static class QueueInfoCodec
 
     public static TopicId TopicIdOf(ByteString bytes) => new(bytes.ToIdOrEmpty());
 
-    public static byte[] Write(QueueInfo queue) => ToWire(queue).ToByteArray();
+    internal static byte[] Write(QueueInfo queue) => ToWire(queue).ToByteArray();
 
-    public static Result<MetadataRecord> Read(ReadOnlySpan<byte> body)
+    internal static Result<MetadataRecord> Read(ReadOnlySpan<byte> body)
     {
         try
         {

@@ -7,7 +7,7 @@ namespace LogBroker.Metadata;
 /// Enforces the prefixes' limits of bytes on this node: it measures them periodically, publishes the refusals for producers, and rolls
 /// active segments. It does nothing while no prefix has such a limit. Driven by the tick thread; one check runs at a time.
 /// </summary>
-internal sealed partial class ByteLimits(LocalNode self, IBrokerThreads threads, ClusterView cluster, PrefixSizes sizes)
+public sealed partial class ByteLimits(LocalNode self, IBrokerThreads threads, ClusterView cluster, PrefixSizes sizes)
 {
     private const int CheckMsMin = 1_000;
 

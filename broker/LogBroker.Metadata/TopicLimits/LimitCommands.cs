@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Metadata;
 
 /// <summary>Validates and stores the limits for prefixes of topic names. Stateless.</summary>
-internal sealed class LimitCommands(
+public sealed class LimitCommands(
     ClusterView cluster, Controller controller, ClusterFeatures features, TopicCommands topics, PrefixSizes sizes) : ITopicLimits
 {
     private const int PrefixesMax = 1_000;

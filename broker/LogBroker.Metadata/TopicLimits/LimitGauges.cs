@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Metadata;
 
 /// <summary>The gauges of the prefixes' limits. Every node reports the figures of the whole cluster. Runs on the scraping thread.</summary>
-internal sealed class LimitGauges(Meter meter, ClusterView cluster, PrefixSizes sizes)
+public sealed class LimitGauges(Meter meter, ClusterView cluster, PrefixSizes sizes)
 {
     public void Observe()
     {

@@ -6,22 +6,22 @@ namespace LogBroker.Metadata;
 /// Measures the bytes of prefixes. Each node asks the leaders itself, so limits hold without a controller. A partition whose leader does
 /// not respond counts with its last reported size, or that of the local replica if it is larger. Thread-safe.
 /// </summary>
-internal sealed class PrefixSizes(ClusterView cluster, LeaderLoads loads)
+public sealed class PrefixSizes(ClusterView cluster, LeaderLoads loads)
 {
     private volatile Dictionary<PartitionId, long> _reported = [];
 
     /// <summary>The result of the last <see cref="Refresh"/>.</summary>
-    public IReadOnlyList<PrefixUsage> Measured { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = [];
+    internal IReadOnlyList<PrefixUsage> Measured { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = [];
 
     /// <summary>Measures the prefixes that have a limit of bytes. One call at a time.</summary>
-    public async Task Refresh(LimitCatalog limits)
+    internal async Task Refresh(LimitCatalog limits)
     {
         PrefixLimits[] limited = [.. limits.All.Where(each => each.BytesMax is not null)];
         _reported = await QueryLeaders(limited, CancellationToken.None);
         Measured = Sum(limited, _reported);
     }
 
-    public async Task<PrefixUsage[]> Measure(IReadOnlyList<PrefixLimits> prefixes, CancellationToken cancellation) =>
+    internal async Task<PrefixUsage[]> Measure(IReadOnlyList<PrefixLimits> prefixes, CancellationToken cancellation) =>
         Sum(prefixes, await QueryLeaders(prefixes, cancellation));
 
     private async Task<Dictionary<PartitionId, long>> QueryLeaders(IReadOnlyList<PrefixLimits> prefixes, CancellationToken cancellation)

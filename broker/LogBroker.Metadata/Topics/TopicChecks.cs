@@ -6,7 +6,7 @@ using LogBroker.Storage;
 namespace LogBroker.Metadata;
 
 /// <summary>Validates new and changed topics (bad inputs 1 to 11 in docs/internals/faults.md). Pure.</summary>
-internal static class TopicChecks
+public static class TopicChecks
 {
     private const int RequestIdBytesMax = 64;
 
@@ -14,7 +14,7 @@ internal static class TopicChecks
     /// <param name="command">The request.</param>
     /// <param name="defaults">The cluster's defaults.</param>
     /// <param name="nodes">Nodes that can hold replicas.</param>
-    public static Result<TopicInfo> Plan(CreateTopicCommand command, DefaultValues defaults, int nodes)
+    internal static Result<TopicInfo> Plan(CreateTopicCommand command, DefaultValues defaults, int nodes)
     {
         if (TopicName.Check(command.Name) is { } badName)
         {
@@ -67,7 +67,7 @@ internal static class TopicChecks
     }
 
     /// <summary>Validates the gaps of a change. They come with a promotion, at most one for each partition.</summary>
-    public static BrokerError? CheckGaps(TopicInfo before, TopicInfo after, IReadOnlyList<(int Partition, OffsetGap Gap)> gaps)
+    internal static BrokerError? CheckGaps(TopicInfo before, TopicInfo after, IReadOnlyList<(int Partition, OffsetGap Gap)> gaps)
     {
         HashSet<int> seen = [];
         foreach ((int partition, OffsetGap gap) in gaps)
@@ -86,7 +86,7 @@ internal static class TopicChecks
     }
 
     /// <summary>The topic with the configuration that a command asks for.</summary>
-    public static Result<TopicInfo> PlanConfig(TopicInfo topic, AlterTopicCommand command, TopicConfig defaults)
+    internal static Result<TopicInfo> PlanConfig(TopicInfo topic, AlterTopicCommand command, TopicConfig defaults)
     {
         // Keep keys set by a newer version: both versions run during a rolling upgrade.
         ILookup<bool, KeyValuePair<string, string>> known = topic.Overrides.ToLookup(o => TopicConfigKeys.Find(o.Key) is not null);
@@ -142,7 +142,7 @@ internal static class TopicChecks
     }
 
     /// <summary>Null unless more partitions would map the keys of a table to partitions that lack their records.</summary>
-    public static BrokerError? CheckTableGrowth(TopicInfo topic, int partitions, bool? hasRecords)
+    internal static BrokerError? CheckTableGrowth(TopicInfo topic, int partitions, bool? hasRecords)
     {
         if (!topic.Config.IsCompacted || topic.Config.IsMirror || hasRecords == false)
         {
@@ -187,7 +187,7 @@ internal static class TopicChecks
     }
 
     /// <summary>Validates a topic's new partition count; null if it is allowed.</summary>
-    public static BrokerError? CheckPartitionCount(TopicInfo topic, int partitions)
+    internal static BrokerError? CheckPartitionCount(TopicInfo topic, int partitions)
     {
         return partitions < topic.PartitionCount || partitions > Limits.PartitionsPerTopicMax
             ? OutOfRange(
@@ -209,7 +209,7 @@ internal static class TopicChecks
     /// <param name="partitions">New partitions.</param>
     /// <param name="replicationFactor">Replicas of each.</param>
     /// <param name="isNode">Whether a node is a member that is not being removed.</param>
-    public static BrokerError? Replicas(
+    internal static BrokerError? Replicas(
         IReadOnlyList<IReadOnlyList<NodeId>>? replicas, int partitions, int replicationFactor, Func<NodeId, bool> isNode)
     {
         if (replicas is null)
@@ -265,7 +265,7 @@ internal static class TopicChecks
             .ToDictionary(o => o.Key, o => TopicConfigKeys.Find(o.Key)!.Show(config), StringComparer.Ordinal);
 
     /// <summary>Two names collide if this gives the same for both.</summary>
-    public static string Fold(string name) => name.Replace('.', '_');
+    internal static string Fold(string name) => name.Replace('.', '_');
 
     private static BrokerError TopicError(ErrorCode code, string topic, string message) => new(code, message)
     {

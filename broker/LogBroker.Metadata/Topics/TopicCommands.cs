@@ -8,7 +8,7 @@ namespace LogBroker.Metadata;
 /// Topic administration: create, configure, add partitions, delete, describe. A change is validated, committed to the metadata log and
 /// then carried out, all through <see cref="Controller"/> and under its lock. Thread-safe.
 /// </summary>
-internal sealed class TopicCommands(
+public sealed class TopicCommands(
     LocalNode self, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes, ClusterView cluster,
     Controller controller, TickWatches watches, Func<HostedTopic, CancellationToken, Task<bool?>> findRecords)
 {

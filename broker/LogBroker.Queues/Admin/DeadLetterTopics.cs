@@ -6,7 +6,7 @@ namespace LogBroker.Queues;
 /// Lifts the default time limit of the queues' dead-letter topics, on the controller. It marks each topic in the same record, so it
 /// changes none twice, and an operator's later choice stays. Thread-safe.
 /// </summary>
-internal sealed class DeadLetterTopics(QueueNode node, IBrokerThreads threads, Controller controller)
+public sealed class DeadLetterTopics(QueueNode node, IBrokerThreads threads, Controller controller)
 {
     private const int CheckTicks = 20;
 
@@ -16,7 +16,7 @@ internal sealed class DeadLetterTopics(QueueNode node, IBrokerThreads threads, C
     private TopicCatalog? _checkedTopics;
 
     /// <summary>The settings of a new dead-letter topic. The SDK's handlers give theirs the same durability and time limit.</summary>
-    public static Dictionary<string, string> SettingsOfNew(int batchBytesMax) => new()
+    internal static Dictionary<string, string> SettingsOfNew(int batchBytesMax) => new()
     {
         ["cleanup.policy"] = "delete",
         ["durability"] = "fsync",

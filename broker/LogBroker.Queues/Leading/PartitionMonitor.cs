@@ -9,7 +9,7 @@ namespace LogBroker.Queues;
 /// Reports the counters of one partition of a queue, and why it does not deliver, without walking its entries. It also feeds the metrics
 /// and the log. Used only from the partition's loop, except for <see cref="Published"/>.
 /// </summary>
-internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
+public sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
 {
     private const int PublishIntervalMs = 1_000;
     private const int LogIntervalMs = 60_000;
@@ -25,24 +25,24 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
     public QueuePartitionStatus? Published { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>As of the last second; null unless retention keeps records for the queue beyond the time limit. Any thread.</summary>
-    public RetentionWait? RetentionWait { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+    internal RetentionWait? RetentionWait { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     private PartitionReplica Replica => partition.Replica;
 
     /// <summary>Adds the blocker that a partition cannot see by itself.</summary>
-    public static QueuePartitionStatus WithWorkers(QueuePartitionStatus status, int workers) =>
+    internal static QueuePartitionStatus WithWorkers(QueuePartitionStatus status, int workers) =>
         workers == 0 && status is { Blocker: QueueBlocker.None, Counts: { Ready: > 0, Held: 0 } }
             ? status with { Blocker = QueueBlocker.NoWorker, Detail = "no worker is connected; start one" }
             : status;
 
-    public void OnLoaded(QueueHead head)
+    internal void OnLoaded(QueueHead head)
     {
         _counted.Head = head;
         _logged.Expired = head.Expired;
         OnCommitted(head); // creates the series, so that an alert sees their first increase
     }
 
-    public void OnCommitted(QueueHead head)
+    internal void OnCommitted(QueueHead head)
     {
         node.Counters.Finished.Add(head.Accepted - _counted.Head.Accepted, _tag, new("outcome", "accepted"));
         node.Counters.Finished.Add(head.Dead - _counted.Head.Dead, _tag, new("outcome", "dead"));
@@ -62,7 +62,7 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
     }
 
     /// <summary>Publishes the status, unless it has done so in this second. Returns true if it has published.</summary>
-    public bool Poll(long nowMs)
+    internal bool Poll(long nowMs)
     {
         if (nowMs / PublishIntervalMs == _publishedInterval)
         {
@@ -84,7 +84,7 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
         return true;
     }
 
-    public QueuePartitionStatus Describe()
+    internal QueuePartitionStatus Describe()
     {
         QueueCounts? counts = partition.Machine is { } machine ? CountsOf(machine.State, machine.Config) : null;
         (QueueBlocker blocker, string detail) = partition switch

@@ -10,7 +10,7 @@ namespace LogBroker.Queues;
 /// Ownership: the partition's loop. Failure policy: nothing is rolled back. After a lost leadership, a reset or a fenced write, the whole
 /// object is dropped, and a new one loads the committed state. Rule numbers refer to docs/internals/queues.md.
 /// </summary>
-internal sealed class QueuePartition
+public sealed class QueuePartition
 {
     /// <summary>Changes of the clock, of the log start and of the node's memory are noticed within this time.</summary>
     private const int PollIntervalMs = 1_000;
@@ -30,7 +30,7 @@ internal sealed class QueuePartition
     private bool _isIdle;
     private bool _isClosed;
 
-    public QueuePartition(QueueNode node, PartitionReplica replica, QueueInfo queue)
+    internal QueuePartition(QueueNode node, PartitionReplica replica, QueueInfo queue)
     {
         QueueStart start = queue.StartOf(replica.Id)!.Value;
         _node = node;
@@ -46,45 +46,45 @@ internal sealed class QueuePartition
 
     public QueueStateKey Key { get; }
 
-    public PartitionReplica Replica { get; }
+    internal PartitionReplica Replica { get; }
 
-    public QueueStateClient Coordinator { get; }
+    internal QueueStateClient Coordinator { get; }
 
-    public DeliveryReader Reader { get; }
+    internal DeliveryReader Reader { get; }
 
-    public WaitingFetches Fetches { get; }
+    internal WaitingFetches Fetches { get; }
 
     public PartitionMonitor Monitor { get; }
 
     /// <summary>Reads of the state that wait for the end of a poll. See <see cref="ReplicaQueues.Inspect"/>.</summary>
-    public List<Action<Result<QueuePartition>>> Inspections { get; } = [];
+    internal List<Action<Result<QueuePartition>>> Inspections { get; } = [];
 
     /// <summary>The parts of another cluster's state that have arrived, until the last one does.</summary>
-    public StateImport? Import { get; set; }
+    internal StateImport? Import { get; set; }
 
     /// <summary>Null until the state is loaded, like the three properties after it.</summary>
-    public QueueMachine? Machine { get; private set; }
+    internal QueueMachine? Machine { get; private set; }
 
-    public QueueScanner? Scanner { get; private set; }
+    internal QueueScanner? Scanner { get; private set; }
 
-    public DeadLetterSender? DeadLetters { get; private set; }
+    internal DeadLetterSender? DeadLetters { get; private set; }
 
-    public ArchivedEntries? Archived { get; private set; }
+    internal ArchivedEntries? Archived { get; private set; }
 
     /// <summary>Why the stored state cannot be read, or null.</summary>
-    public string? LoadProblem { get; private set; }
+    internal string? LoadProblem { get; private set; }
 
     /// <summary>When the next poll has something to do, in monotonic time.</summary>
-    public long WakeAtMs { get; private set; }
+    internal long WakeAtMs { get; private set; }
 
     /// <summary>True if it must be polled when records are committed, and not only at <see cref="WakeAtMs"/>.</summary>
-    public bool WaitsForRecords => _isIdle || !Fetches.IsEmpty;
+    internal bool WaitsForRecords => _isIdle || !Fetches.IsEmpty;
 
     /// <summary>
     /// Commits that the finished records before an offset may be deleted, and returns the offset that is committed so far (Q20). Otherwise
     /// a deposed leader could delete a record that its successor redrives.
     /// </summary>
-    public long AllowDeletion(long before)
+    internal long AllowDeletion(long before)
     {
         QueueHead head = Machine!.State.Head;
         bool isLastDeletionDone = head.DeletableBefore <= Replica.Context.Start.Value;
@@ -97,9 +97,9 @@ internal sealed class QueuePartition
         return _deletableBefore;
     }
 
-    public void Wake() => WakeAtMs = 0;
+    internal void Wake() => WakeAtMs = 0;
 
-    public void Configure(QueueInfo queue)
+    internal void Configure(QueueInfo queue)
     {
         QueueConfig config = QueueConfig.Of(queue);
         if (!ReferenceEquals(config, _config))
@@ -111,13 +111,13 @@ internal sealed class QueuePartition
     }
 
     /// <summary>Applies a request when its turn comes, and calls back after the commit. See <see cref="PendingOperations.Add"/>.</summary>
-    public void Submit(Func<QueueMachine, bool> tryApply, Action<BrokerError?> done, bool timesOut = true)
+    internal void Submit(Func<QueueMachine, bool> tryApply, Action<BrokerError?> done, bool timesOut = true)
     {
         _operations.Add(tryApply, done, timesOut ? _node.Self.MonotonicMs + RequestTimeoutMs : long.MaxValue);
         Wake();
     }
 
-    public void Poll(long nowMs)
+    internal void Poll(long nowMs)
     {
         bool hasNewRecords = _isIdle ? !IsAtEnd(Machine!) : !Fetches.IsEmpty && RecordScan.EndOf(Replica, _config) != _polledEnd;
         if (nowMs < WakeAtMs && !hasNewRecords)
@@ -158,7 +158,7 @@ internal sealed class QueuePartition
     }
 
     /// <summary>Drops the state, and fails the requests that wait here.</summary>
-    public void Close(BrokerError error)
+    internal void Close(BrokerError error)
     {
         _isClosed = true;
         _operations.Fail(long.MaxValue, error);

@@ -8,7 +8,7 @@ namespace LogBroker.Queues;
 /// Keeps a <see cref="QueuePartition"/> for each queue that reads a replica's topic, while the replica leads. Without queues it does
 /// almost nothing. Ownership: the partition's loop, except where a member says otherwise.
 /// </summary>
-internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : IReplicaHook
+public sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : IReplicaHook
 {
     private readonly Dictionary<string, QueuePartition> _byName = [];
     private volatile QueuePartition[] _partitions = [];
@@ -24,11 +24,11 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
     public static ReplicaQueues? Of(PartitionReplica replica) => replica.Hooks.Find<ReplicaQueues>();
 
     /// <summary>Runs an action on the replica's loop, with a queue's partition or the reason why it is not here. Any thread.</summary>
-    public static void Post(PartitionReplica replica, string queue, Action<Result<QueuePartition>> action) =>
+    internal static void Post(PartitionReplica replica, string queue, Action<Result<QueuePartition>> action) =>
         replica.Post(() => action(Of(replica)?.Wake(queue) ?? QueueErrors.DoesNotRead(queue, replica.Topic.Name)));
 
     /// <summary>Like <see cref="Post"/>, for a request: if the queue's partition is not found, it responds with the error.</summary>
-    public static void PostRequest(
+    internal static void PostRequest(
         PartitionReplica replica, string queue, Action<QueuePeerResponse> respond, Action<QueuePartition> action) =>
         Post(replica, queue, found =>
         {
@@ -43,7 +43,8 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         });
 
     /// <summary>Like <see cref="Post"/>, for an action that only reads. It runs once the state is loaded, or known to be stuck.</summary>
-    public static void Inspect(PartitionReplica replica, string queue, Action<Result<QueuePartition>> read) => Post(replica, queue, found =>
+    internal static void Inspect(
+        PartitionReplica replica, string queue, Action<Result<QueuePartition>> read) => Post(replica, queue, found =>
     {
         if (found.IsOk)
         {

@@ -7,37 +7,37 @@ namespace LogBroker.Queues;
 /// Sends the requests of queues to other nodes or to this one, and matches the responses. Messages may be lost, so each request has a
 /// timeout; callers repeat those that are safe to repeat. Thread-safe.
 /// </summary>
-internal sealed class QueueCalls(LocalNode self, PeerRouter peers, IBrokerThreads threads)
+public sealed class QueueCalls(LocalNode self, PeerRouter peers, IBrokerThreads threads)
 {
-    public const int AdminTimeoutMs = 15_000;
+    internal const int AdminTimeoutMs = 15_000;
 
     /// <summary>Below the transport's limit, at which the receiver would close the link.</summary>
-    public const int MessageBytesMax = 15 * 1024 * 1024;
+    internal const int MessageBytesMax = 15 * 1024 * 1024;
 
     private readonly PendingRequests<ulong, QueuePeerResponse> _pending = new(self, node => IsReachable(self, peers, node));
     private readonly Lock _idLock = new();
     private ulong? _lastId; // starts at random, so that a response from before a restart matches nothing
 
     /// <summary>Serves a request, and calls back at most once. It must not block. Set before the broker starts.</summary>
-    public Action<QueuePeerRequest, Action<QueuePeerResponse>>? Handler { get; set; }
+    internal Action<QueuePeerRequest, Action<QueuePeerResponse>>? Handler { get; set; }
 
-    public static QueuePeerResponse ResponseOf(BrokerError? error) =>
+    internal static QueuePeerResponse ResponseOf(BrokerError? error) =>
         new() { ErrorCode = (int)(error?.Code ?? ErrorCode.None), ErrorMessage = error?.Message ?? "" };
 
-    public static BrokerError? ErrorOf(QueuePeerResponse response) =>
+    internal static BrokerError? ErrorOf(QueuePeerResponse response) =>
         response.ErrorCode == 0 ? null : new BrokerError((ErrorCode)response.ErrorCode, response.ErrorMessage);
 
-    public static QueuePeerRequest RequestFor(string queue, PartitionId partition) =>
+    internal static QueuePeerRequest RequestFor(string queue, PartitionId partition) =>
         new() { Queue = queue, TopicId = QueueInfoCodec.BytesOf(partition.Topic), Partition = partition.Index };
 
-    public static PartitionId PartitionOf(QueuePeerRequest request) => new(QueueInfoCodec.TopicIdOf(request.TopicId), request.Partition);
+    internal static PartitionId PartitionOf(QueuePeerRequest request) => new(QueueInfoCodec.TopicIdOf(request.TopicId), request.Partition);
 
-    public ulong RandomId() => System.IO.Hashing.XxHash3.HashToUInt64(self.Settings.NewId().ToByteArray());
+    internal ulong RandomId() => System.IO.Hashing.XxHash3.HashToUInt64(self.Settings.NewId().ToByteArray());
 
-    public bool IsReachable(NodeId node) => IsReachable(self, peers, node);
+    internal bool IsReachable(NodeId node) => IsReachable(self, peers, node);
 
     /// <summary>Sends a request, which must not be changed afterwards. Calls back exactly once, on any thread.</summary>
-    public void Send(NodeId node, QueuePeerRequest request, int timeoutMs, Action<QueuePeerResponse> done)
+    internal void Send(NodeId node, QueuePeerRequest request, int timeoutMs, Action<QueuePeerResponse> done)
     {
         ulong id;
         lock (_idLock)
@@ -61,7 +61,7 @@ internal sealed class QueueCalls(LocalNode self, PeerRouter peers, IBrokerThread
         }
     }
 
-    public async Task<Result<QueuePeerResponse>> Call(NodeId node, QueuePeerRequest request, int timeoutMs = AdminTimeoutMs)
+    internal async Task<Result<QueuePeerResponse>> Call(NodeId node, QueuePeerRequest request, int timeoutMs = AdminTimeoutMs)
     {
         var done = new TaskCompletionSource<QueuePeerResponse>(TaskCreationOptions.RunContinuationsAsynchronously);
         Send(node, request, timeoutMs, done.SetResult);
@@ -82,10 +82,10 @@ internal sealed class QueueCalls(LocalNode self, PeerRouter peers, IBrokerThread
         }
     }
 
-    public void Tick() => _pending.Tick();
+    internal void Tick() => _pending.Tick();
 
     /// <summary>Fails all requests, and every later one.</summary>
-    public void Stop() => _pending.Stop();
+    internal void Stop() => _pending.Stop();
 
     private static bool IsReachable(LocalNode self, PeerRouter peers, NodeId node) =>
         node == self.Id || (node != NodeId.None && peers.IsReachable(node));

@@ -11,7 +11,7 @@ namespace LogBroker.Queues;
 /// Ownership: the partition's loop. Memory includes uncommitted writes, so every response waits for their commit.
 /// Failure policy: that of <see cref="CoordinatorRuntime"/>. Rule numbers refer to docs/internals/queues.md.
 /// </summary>
-internal sealed class QueueCoordinator(CoordinatorRuntime runtime, ClusterView cluster, QueueSettings settings) : ICoordinator
+public sealed class QueueCoordinator(CoordinatorRuntime runtime, ClusterView cluster, QueueSettings settings) : ICoordinator
 {
     private const int SweepIntervalMs = 1_000;
 
@@ -21,10 +21,10 @@ internal sealed class QueueCoordinator(CoordinatorRuntime runtime, ClusterView c
     public static CoordinatorKind Kind { get; } = new("queue", InternalTopics.QueueState);
 
     /// <summary>The number of heads and items, for tests.</summary>
-    public int RecordCount => _states.Values.Sum(state => 1 + state.Items.Count);
+    internal int RecordCount => _states.Values.Sum(state => 1 + state.Items.Count);
 
     /// <summary>Serves a read or a write. Thread-safe.</summary>
-    public void Handle(QueuePeerRequest request, Action<QueuePeerResponse> respond) => runtime.Post(() =>
+    internal void Handle(QueuePeerRequest request, Action<QueuePeerResponse> respond) => runtime.Post(() =>
     {
         var key = new QueueStateKey(request.Queue, QueueCalls.PartitionOf(request), request.Generation);
         BrokerError? refusal = runtime.Refusal(key.Queue) ?? runtime.Writer.BusyError(key.Queue)
@@ -44,7 +44,7 @@ internal sealed class QueueCoordinator(CoordinatorRuntime runtime, ClusterView c
     });
 
     /// <summary>Schedules the deletion of state whose queue was reset or deleted, or whose topic was (Q22). Thread-safe.</summary>
-    public void RequestSweep() => runtime.Post(() =>
+    internal void RequestSweep() => runtime.Post(() =>
     {
         if (runtime.IsServing)
         {

@@ -9,12 +9,12 @@ namespace LogBroker.Queues;
 /// Names the state of one partition in one generation of a queue. The key of its head in the state topic is
 /// <c>i16 version 1000 | queue | topic id | i32 partition | i64 generation</c>; the key of an item adds the item's i64 id.
 /// </summary>
-internal readonly record struct QueueStateKey(string Queue, PartitionId Partition, long Generation)
+public readonly record struct QueueStateKey(string Queue, PartitionId Partition, long Generation)
 {
     /// <summary>Far from the versions of Kafka's own records in a topic of this name.</summary>
     private const short Version = 1000;
 
-    public static byte[] ItemKey(byte[] headKey, long item)
+    internal static byte[] ItemKey(byte[] headKey, long item)
     {
         var key = new byte[headKey.Length + sizeof(long)];
         headKey.CopyTo(key, 0);
@@ -24,7 +24,7 @@ internal readonly record struct QueueStateKey(string Queue, PartitionId Partitio
 
     /// <summary>Parses a record's key; the item is null for a head.</summary>
     /// <exception cref="KafkaFormatException">The key is truncated, or from a later version.</exception>
-    public static (QueueStateKey Key, long? Item) Read(byte[] bytes)
+    internal static (QueueStateKey Key, long? Item) Read(byte[] bytes)
     {
         var reader = new KafkaReader(new ReadOnlySequence<byte>(bytes));
         short version = reader.Int16();
@@ -37,7 +37,7 @@ internal readonly record struct QueueStateKey(string Queue, PartitionId Partitio
         return (key, reader.Remaining > 0 ? reader.Int64() : null);
     }
 
-    public byte[] HeadKey()
+    internal byte[] HeadKey()
     {
         var bytes = new ArrayBufferWriter<byte>();
         var writer = new KafkaWriter(bytes);

@@ -6,7 +6,7 @@ using LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Queues;
 
 /// <summary>Finds the lowest unfinished offsets in one partition of the state topic, for a restore. Not thread-safe.</summary>
-internal sealed class StoredStarts(QueueSettings settings)
+public sealed class StoredStarts(QueueSettings settings)
 {
     private readonly Dictionary<QueueStateKey, (QueueHead Head, long WrittenMs)> _heads = [];
     private readonly Dictionary<QueueStateKey, SortedDictionary<long, ByteString>> _items = [];

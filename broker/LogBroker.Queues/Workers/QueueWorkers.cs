@@ -3,14 +3,14 @@ using LogBroker.Protocol;
 namespace LogBroker.Queues;
 
 /// <summary>The open sessions of workers on this node. Nothing of a session is stored. Thread-safe.</summary>
-internal sealed class QueueWorkers(LocalNode self, ClusterView cluster)
+public sealed class QueueWorkers(LocalNode self, ClusterView cluster)
 {
     private const int IdCharsMax = 255;
 
     private readonly Dictionary<string, Dictionary<Holder, QueueWorker>> _byQueue = [];
 
     /// <summary>Implements <see cref="IQueues.OpenWorker"/>.</summary>
-    public Result<IQueueWorker> Open(WorkerIdentity identity)
+    internal Result<IQueueWorker> Open(WorkerIdentity identity)
     {
         if (identity.Id.Length is 0 or > IdCharsMax)
         {
@@ -41,7 +41,7 @@ internal sealed class QueueWorkers(LocalNode self, ClusterView cluster)
         return worker;
     }
 
-    public QueueWorker[] Of(string queue)
+    internal QueueWorker[] Of(string queue)
     {
         lock (_byQueue)
         {

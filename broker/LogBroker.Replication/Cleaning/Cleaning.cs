@@ -6,7 +6,7 @@ namespace LogBroker.Replication;
 /// Compacts a node's logs one at a time, starting with the dirtiest that is due. A tick picks a replica, its loop plans, the cleaner thread
 /// reads and writes, and the loop installs the result. Thread-safe.
 /// </summary>
-internal sealed class Cleaning(LocalNode self, LogEnvironment logs, IBrokerThreads threads, Func<IEnumerable<PartitionReplica>> replicas)
+public sealed class Cleaning(LocalNode self, LogEnvironment logs, IBrokerThreads threads, Func<IEnumerable<PartitionReplica>> replicas)
     : IReplicaPlugin
 {
     private readonly CancellationTokenSource _stop = new(); // has no timer or wait handle, so there is nothing to dispose
@@ -49,10 +49,10 @@ internal sealed class Cleaning(LocalNode self, LogEnvironment logs, IBrokerThrea
     }
 
     /// <summary>Signals that a log is due. Without this signal, ticks do not search for the dirtiest log.</summary>
-    public void MarkDue() => Volatile.Write(ref _mayBeDue, 1);
+    internal void MarkDue() => Volatile.Write(ref _mayBeDue, 1);
 
     /// <summary>Runs a compaction plan on the cleaner thread; <paramref name="done"/> gets the result, or null.</summary>
-    public void Run(CompactionPlan plan, Action<CompactionResult?> done)
+    internal void Run(CompactionPlan plan, Action<CompactionResult?> done)
     {
         void Work() => done(_cleaner.Run(plan, new CleanerThrottle(logs.Time, self.Settings.CleanerBytesPerSecond, _stop.Token)));
         if (!threads.TryStartCleaning(Work))
@@ -62,7 +62,7 @@ internal sealed class Cleaning(LocalNode self, LogEnvironment logs, IBrokerThrea
     }
 
     /// <summary>Allows the next compaction to begin.</summary>
-    public void OnFinished() => Volatile.Write(ref _isBusy, 0);
+    internal void OnFinished() => Volatile.Write(ref _isBusy, 0);
 
     /// <summary>Cancels a running compaction, leaving the log unchanged.</summary>
     public void Stop() => _stop.Cancel();

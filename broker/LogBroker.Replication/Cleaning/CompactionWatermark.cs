@@ -18,7 +18,7 @@ public sealed record CompactionReport(PartitionId Partition, long Round, Offset 
 /// enough: after its report, a replica may lose its disk and copy the log from one that has not compacted yet. Used only from the
 /// partition's loop. Rules: docs/internals/transactions.md.
 /// </summary>
-internal sealed class CompactionWatermark(PartitionReplica replica) : IReplicaHook
+public sealed class CompactionWatermark(PartitionReplica replica) : IReplicaHook
 {
     private readonly Dictionary<NodeId, Offset> _reports = [];
     private long _round;

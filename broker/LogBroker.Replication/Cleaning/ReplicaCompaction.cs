@@ -7,7 +7,7 @@ namespace LogBroker.Replication;
 /// Compacts one replica's log: planned and installed on the partition's loop, executed on the cleaner thread. It needs the producer state,
 /// because each producer's last batches must be kept. Public members may be used on any thread.
 /// </summary>
-internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning cleaning) : IReplicaHook
+public sealed class ReplicaCompaction(PartitionReplica replica, Cleaning cleaning) : IReplicaHook
 {
     /// <summary>Initial backoff after a compaction that produced no result; doubled for each further one.</summary>
     private const int PauseMsMin = 60_000;
@@ -28,15 +28,15 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
     public DirtyStats DirtyStats => replica.Topic.Config.IsCompacted ? Volatile.Read(ref _dirtyStats).Dirt : default;
 
     /// <summary>True if a compaction is due, has not begun, and does not back off after a failed one.</summary>
-    public bool MayBegin => Volatile.Read(ref _dirtyStats).MayBegin;
+    internal bool MayBegin => Volatile.Read(ref _dirtyStats).MayBegin;
 
     public static ReplicaCompaction Of(PartitionReplica replica) => replica.Hooks.Find<ReplicaCompaction>()!;
 
     /// <summary>Schedules a check of the uncompacted part, and notifies the cleaner if compaction is due.</summary>
-    public void Check() => replica.Post(PublishDirtyStats);
+    internal void Check() => replica.Post(PublishDirtyStats);
 
     /// <summary>Compacts the log, and notifies the cleaner when it has finished.</summary>
-    public void Begin() => replica.Post(() =>
+    internal void Begin() => replica.Post(() =>
     {
         Volatile.Write(ref _dirtyStats, _dirtyStats with { MayBegin = false }); // anything left over is checked again at the next interval
         if (Plan() is not { } plan)

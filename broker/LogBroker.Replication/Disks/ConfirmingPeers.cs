@@ -7,16 +7,16 @@ namespace LogBroker.Replication;
 /// <param name="Others">The other members.</param>
 /// <param name="Voters">The voters of the metadata log according to the local log; the old ones during a change.</param>
 /// <param name="Controller">The node that claims to lead the metadata log, or none.</param>
-internal readonly record struct ConfirmingPeers(
+public readonly record struct ConfirmingPeers(
     NodeId Self, IReadOnlyList<ClusterNode> Others, IReadOnlyList<NodeId> Voters, NodeId Controller)
 {
-    public bool AreAll(HashSet<NodeId> responded) => Others.All(n => responded.Contains(n.Node));
+    internal bool AreAll(HashSet<NodeId> responded) => Others.All(n => responded.Contains(n.Node));
 
     /// <summary>
     /// True when as many nodes have responded as an election needs: a majority of the members or of the metadata log's voters, or its
     /// leader, which has such a majority. So added nodes that are dead or were never started do not block a restart.
     /// </summary>
-    public bool AreEnough(HashSet<NodeId> responded)
+    internal bool AreEnough(HashSet<NodeId> responded)
     {
         NodeId self = Self;
         int members = 1 + Others.Count(n => responded.Contains(n.Node));

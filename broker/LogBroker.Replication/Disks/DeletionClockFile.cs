@@ -14,9 +14,9 @@ namespace LogBroker.Replication;
 /// space, and a failed one ends the process.
 /// Failure policy: an old, torn, missing or unreadable file only delays deletion, so a failure is logged and stops nothing. Thread-safe.
 /// </summary>
-internal sealed class DeletionClockFile(IDisk disk, string directory, ILogger log)
+public sealed class DeletionClockFile(IDisk disk, string directory, ILogger log)
 {
-    public const string Name = "deletion-clock";
+    internal const string Name = "deletion-clock";
 
     private const long IntervalMs = 60_000;
     private const byte Version = 1;

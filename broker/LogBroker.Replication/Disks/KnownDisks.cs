@@ -10,7 +10,7 @@ namespace LogBroker.Replication;
 /// One entry for each directory that a node ever had. Failure policy: a malformed value is treated as missing.
 /// Thread-safe: one lock; writes go through the hard state queue.
 /// </summary>
-internal sealed class KnownDisks
+public sealed class KnownDisks
 {
     private const byte Version = 1;
     private const int ValueBytes = 1 + 4 + 16 + 8 + 1;
@@ -21,7 +21,7 @@ internal sealed class KnownDisks
     private readonly Dictionary<DirectoryId, KnownDirectory> _disks = [];
     private readonly Dictionary<NodeId, (BootId Boot, DirectoryId Disk, bool IsStale)> _lastReported = [];
 
-    public KnownDisks(IStateStore state, HardStateQueue store)
+    internal KnownDisks(IStateStore state, HardStateQueue store)
     {
         _store = store;
         foreach ((byte[] key, byte[] value) in state.Scan(Prefix))
@@ -48,7 +48,7 @@ internal sealed class KnownDisks
     }
 
     /// <summary>Handles a peer's generation. A new one is stored asynchronously, and confirmed to the peer once it is durable.</summary>
-    public void OnHeartbeat(PeerIdentity from, DiskGeneration disk)
+    internal void OnHeartbeat(PeerIdentity from, DiskGeneration disk)
     {
         lock (_lock)
         {
@@ -79,7 +79,7 @@ internal sealed class KnownDisks
     }
 
     /// <summary>The response to one run of a peer about its data directory.</summary>
-    public StoredGeneration GenerationFor(NodeId peer, BootId boot)
+    internal StoredGeneration GenerationFor(NodeId peer, BootId boot)
     {
         lock (_lock)
         {

@@ -5,7 +5,7 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>Whether committed entries, such as a transaction's marker, are missing after a record.</summary>
-internal enum EndLoss
+public enum EndLoss
 {
     None,
 
@@ -21,7 +21,7 @@ internal enum EndLoss
 /// only the records of earlier leader epochs, so it is never deleted.
 /// <code>L  u8 version = 1 | i32 PossibleBefore | i32 AssumedBefore</code>
 /// </summary>
-internal readonly record struct LostEnd(Epoch PossibleBefore, Epoch AssumedBefore)
+public readonly record struct LostEnd(Epoch PossibleBefore, Epoch AssumedBefore)
 {
     private const byte Version = 1;
     private const int ValueBytes = 1 + 4 + 4;

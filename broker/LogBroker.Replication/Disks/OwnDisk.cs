@@ -12,13 +12,13 @@ namespace LogBroker.Replication;
 /// hangs). If the files were copied since the last start, there is no timeout. Thread-safe: one lock; writes go through the hard state
 /// queue.
 /// </summary>
-internal sealed class OwnDisk
+public sealed class OwnDisk
 {
     /// <summary>Ticks to wait for unreachable nodes: two seconds.</summary>
-    public const int TimeoutTicks = 40;
+    internal const int TimeoutTicks = 40;
 
     /// <summary>Ticks between generation increments while there are writes: a second.</summary>
-    public const int GenerationTicks = 20;
+    internal const int GenerationTicks = 20;
 
     private readonly HardStateQueue _store;
     private readonly BootId _boot;
@@ -37,7 +37,7 @@ internal sealed class OwnDisk
     private NodeId _staleReporter;
 
     /// <summary>Durably increments the generation before any peer sees it. A new directory has lost nothing, so it does not wait.</summary>
-    public OwnDisk(IStateStore state, HardStateQueue store, BootId boot, bool hasPeers, DataDirectory directory, bool isNew)
+    internal OwnDisk(IStateStore state, HardStateQueue store, BootId boot, bool hasPeers, DataDirectory directory, bool isNew)
     {
         _store = store;
         _boot = boot;
@@ -54,7 +54,7 @@ internal sealed class OwnDisk
     }
 
     /// <summary>The directory and its durable generation.</summary>
-    public DiskGeneration Generation
+    internal DiskGeneration Generation
     {
         get
         {
@@ -86,7 +86,7 @@ internal sealed class OwnDisk
     /// <param name="from">The peer.</param>
     /// <param name="echoBoot">The run of this node that it last heard from.</param>
     /// <param name="stored">What it has stored about this node's directory.</param>
-    public void OnHeartbeat(NodeId from, BootId echoBoot, StoredGeneration stored)
+    internal void OnHeartbeat(NodeId from, BootId echoBoot, StoredGeneration stored)
     {
         lock (_lock)
         {
@@ -185,7 +185,7 @@ internal sealed class OwnDisk
     }
 }
 
-internal enum DiskTickResult
+public enum DiskTickResult
 {
     None,
 

@@ -11,18 +11,18 @@ namespace LogBroker.Replication;
 /// Stores the request and the decision of a recovery from a lost majority. Each file is a uint32 CRC-32C and a message of
 /// <c>recovery.proto</c>. A crash leaves the old file or the new one.
 /// </summary>
-internal sealed class RecoveryFiles(IDisk disk, string directory)
+public sealed class RecoveryFiles(IDisk disk, string directory)
 {
     private const string RequestName = "recovery.request";
     private const string DecisionName = "recovery.decision";
 
-    public string RequestPath => directory + "/" + RequestName;
+    internal string RequestPath => directory + "/" + RequestName;
 
     /// <summary>Null if there is none, or it is damaged.</summary>
     public RecoveryRequest? ReadRequest() => Read(RequestName) is { } bytes ? RecoveryRequest.Parser.ParseFrom(bytes) : null;
 
     /// <summary>Null if there is none, or it is damaged.</summary>
-    public RecoveryDecision? ReadDecision() => Read(DecisionName) is { } bytes ? RecoveryDecision.Parser.ParseFrom(bytes) : null;
+    internal RecoveryDecision? ReadDecision() => Read(DecisionName) is { } bytes ? RecoveryDecision.Parser.ParseFrom(bytes) : null;
 
     public void Write(RecoveryRequest request) => Write(RequestName, request);
 

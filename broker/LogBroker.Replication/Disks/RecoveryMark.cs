@@ -13,16 +13,16 @@ public readonly record struct RecoveryMark(Epoch Epoch, Guid Id)
     private const int ValueBytes = sizeof(int) + 16;
 
     /// <summary>State store key of a copy of the node's mark, so that a damaged <c>nodes.json</c> does not get the node fenced.</summary>
-    internal static byte[] NodeKey { get; } = StateKey.OfNode("recovery"u8);
+    public static byte[] NodeKey { get; } = StateKey.OfNode("recovery"u8);
 
     /// <summary>State store key of the mark of a replica that a recovery made a voter (R47).</summary>
-    internal static byte[] KeyOf(PartitionId partition) => StateKey.Of(partition, StateKind.Recovery);
+    public static byte[] KeyOf(PartitionId partition) => StateKey.Of(partition, StateKind.Recovery);
 
-    internal static RecoveryMark Load(IStateStore state, byte[] key) => state.Get(key) is { Length: ValueBytes } value
+    public static RecoveryMark Load(IStateStore state, byte[] key) => state.Get(key) is { Length: ValueBytes } value
         ? new RecoveryMark(new Epoch(BinaryPrimitives.ReadInt32BigEndian(value)), new Guid(value.AsSpan(sizeof(int)), bigEndian: true))
         : default;
 
-    internal byte[] ToValue()
+    public byte[] ToValue()
     {
         byte[] value = [0, 0, 0, 0, .. Id.ToByteArray(bigEndian: true)];
         BinaryPrimitives.WriteInt32BigEndian(value, Epoch.Value);

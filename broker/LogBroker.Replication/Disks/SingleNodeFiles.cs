@@ -8,7 +8,7 @@ namespace LogBroker.Replication;
 /// could tell whether the copy is stale.
 /// <code>nfiles-created  i64 creation time of the files, big-endian</code>
 /// </summary>
-internal static class SingleNodeFiles
+public static class SingleNodeFiles
 {
     private static readonly byte[] Key = StateKey.OfNode("files-created"u8);
 

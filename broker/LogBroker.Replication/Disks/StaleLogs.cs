@@ -8,7 +8,7 @@ namespace LogBroker.Replication;
 /// removed tombstones that such a log never had (C7 in docs/internals/replication.md).
 /// <code>S  u8 version = 1</code>
 /// </summary>
-internal static class StaleLogs
+public static class StaleLogs
 {
     /// <summary>Marks every log, because the node's metadata is stale too: any topic may have been compacted meanwhile.</summary>
     public static StateBatch MarkAll(IStateStore state)
@@ -27,7 +27,7 @@ internal static class StaleLogs
 
     public static void Mark(StateBatch batch, PartitionId partition) => batch.Put(KeyOf(partition), [1]);
 
-    public static bool Contains(IStateStore state, PartitionId partition) => state.Get(KeyOf(partition)) is not null;
+    internal static bool Contains(IStateStore state, PartitionId partition) => state.Get(KeyOf(partition)) is not null;
 
     public static StateBatch Remove(StateBatch batch, PartitionId partition) => batch.Delete(KeyOf(partition));
 

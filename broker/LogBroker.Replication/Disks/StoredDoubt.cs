@@ -9,10 +9,10 @@ namespace LogBroker.Replication;
 /// Remembers the epoch in which a replica may have lost entries that it acknowledged (R68 in docs/internals/replication.md).
 /// <code>E  i32 epoch, big-endian</code>
 /// </summary>
-internal static class StoredDoubt
+public static class StoredDoubt
 {
     /// <summary><see cref="Epoch.None"/> without a doubt.</summary>
-    public static Epoch Load(IStateStore state, PartitionId partition) =>
+    internal static Epoch Load(IStateStore state, PartitionId partition) =>
         state.Get(KeyOf(partition)) is { Length: sizeof(int) } value ? new Epoch(BinaryPrimitives.ReadInt32BigEndian(value)) : Epoch.None;
 
     /// <summary>True if a closed replica whose log ends in this epoch is in doubt, or will be when it is opened.</summary>
@@ -31,7 +31,7 @@ internal static class StoredDoubt
         HardStateStore.Put(batch, partition, new HardState(current.Next, NodeId.None, default));
     }
 
-    public static StateBatch Delete(StateBatch batch, PartitionId partition) => batch.Delete(KeyOf(partition));
+    internal static StateBatch Delete(StateBatch batch, PartitionId partition) => batch.Delete(KeyOf(partition));
 
     private static byte[] KeyOf(PartitionId partition) => StateKey.Of(partition, StateKind.EpochInDoubt);
 }

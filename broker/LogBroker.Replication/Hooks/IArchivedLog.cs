@@ -7,7 +7,7 @@ namespace LogBroker.Replication;
 /// The part of a partition before its local log. Raft knows only the local log; clients see both. Thread-safe, unless a member says
 /// otherwise. Rules: docs/internals/archive.md.
 /// </summary>
-internal interface IArchivedLog
+public interface IArchivedLog
 {
     /// <summary>The first offset that clients can read; null while this replica cannot be sure of it (A9).</summary>
     Offset? KnownStart { get; }
@@ -61,7 +61,7 @@ internal interface IArchivedLog
 /// <param name="Slice">The batches, which the caller disposes.</param>
 /// <param name="Error">Why they cannot be read.</param>
 /// <param name="Pending">Completes, never with an exception, when the read should be repeated.</param>
-internal readonly record struct ArchiveRead(LogSlice? Slice = null, BrokerError? Error = null, Task? Pending = null)
+public readonly record struct ArchiveRead(LogSlice? Slice = null, BrokerError? Error = null, Task? Pending = null)
 {
     /// <summary>How long a request that needs the store waits for it.</summary>
     public static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(10);
@@ -93,7 +93,7 @@ internal readonly record struct ArchiveRead(LogSlice? Slice = null, BrokerError?
 /// <param name="Bytes">Its size; 0 if these offsets are not indexed.</param>
 /// <param name="DirectoryBytes">The bytes before its pages.</param>
 /// <param name="Read">Downloads a number of bytes from a position in the file; throws <see cref="IOException"/>.</param>
-internal sealed record ArchivedIndexFile(Offset From, Offset Until, int Bytes, int DirectoryBytes, Func<long, int, Task<byte[]>> Read);
+public sealed record ArchivedIndexFile(Offset From, Offset Until, int Bytes, int DirectoryBytes, Func<long, int, Task<byte[]>> Read);
 
 /// <summary>A file of the search index for the batches of an object, up to an offset.</summary>
-internal sealed record BuiltIndexFile(Offset Until, ReadOnlyMemory<byte> Directory, ReadOnlyMemory<byte> Pages);
+public sealed record BuiltIndexFile(Offset Until, ReadOnlyMemory<byte> Directory, ReadOnlyMemory<byte> Pages);

@@ -6,7 +6,7 @@ namespace LogBroker.Replication;
 /// Observes a replica's log and leadership, as a coordinator or a materialized view does. The partition's loop calls it, so it needs no
 /// lock and must not block. Rules: docs/internals/replication.md.
 /// </summary>
-internal interface IReplicaHook
+public interface IReplicaHook
 {
     /// <summary>The offset that the hook has applied, if it must see every tombstone. Compaction keeps the tombstones after it.</summary>
     Offset? Applied => null;
@@ -59,7 +59,7 @@ internal interface IReplicaHook
 }
 
 /// <summary>Validates batches on the leader, in queue order and after the producer's sequence. Called by the partition's loop.</summary>
-internal interface IAppendCheck
+public interface IAppendCheck
 {
     /// <summary>Called when the leader starts serving.</summary>
     void Begin();

@@ -7,10 +7,10 @@ namespace LogBroker.Replication;
 /// Feeds a log to the state that is built from it: metadata, a coordinator's records, a table, or producer state. The owner of the state
 /// stores the next offset together with the changes, in its own format. Stateless.
 /// </summary>
-internal static class LogReplayer
+public static class LogReplayer
 {
     /// <summary>Bytes of log that one step reads, unless one batch is larger.</summary>
-    public const int StepBytesMax = 1024 * 1024;
+    internal const int StepBytesMax = 1024 * 1024;
 
     /// <summary>Applies whole batches; the first may begin before <paramref name="from"/>. They are valid only during the call.</summary>
     public delegate BrokerError? Apply(ReadOnlyMemory<byte> batches, Offset from, Offset next);

@@ -7,10 +7,10 @@ namespace LogBroker.Replication;
 /// <param name="First">The offset of its first record.</param>
 /// <param name="MarkerAt">The offset of its abort marker.</param>
 /// <param name="StableAfter">The last stable offset after the marker: no transaction that ends later begins before it.</param>
-internal readonly record struct AbortedTransaction(ProducerId Producer, Offset First, Offset MarkerAt, Offset StableAfter)
+public readonly record struct AbortedTransaction(ProducerId Producer, Offset First, Offset MarkerAt, Offset StableAfter)
 {
     /// <summary>True for the transaction's batches, but not its marker; needs only the header.</summary>
-    public bool Includes(RecordBatch batch) =>
+    internal bool Includes(RecordBatch batch) =>
         batch.ProducerId == Producer && batch.IsTransactional && batch.BaseOffset >= First && batch.BaseOffset < MarkerAt;
 }
 
@@ -18,22 +18,22 @@ internal readonly record struct AbortedTransaction(ProducerId Producer, Offset F
 /// The aborted transactions of a partition, in the order of their markers. All but the newest are packed into blocks. A value never
 /// changes, so any thread may read it. Copies share their arrays, so call <see cref="Add"/> only on the newest.
 /// </summary>
-internal readonly struct AbortedTransactions
+public readonly struct AbortedTransactions
 {
     private readonly ArraySegment<AbortedBlock> _blocks;
     private readonly ArraySegment<AbortedTransaction> _unpacked;
 
     /// <summary>Takes blocks, and the transactions that follow them.</summary>
-    public AbortedTransactions(ArraySegment<AbortedBlock> blocks, ArraySegment<AbortedTransaction> unpacked = default)
+    internal AbortedTransactions(ArraySegment<AbortedBlock> blocks, ArraySegment<AbortedTransaction> unpacked = default)
     {
         _blocks = blocks;
         _unpacked = unpacked;
     }
 
-    public ReadOnlySpan<AbortedBlock> Blocks => _blocks;
+    internal ReadOnlySpan<AbortedBlock> Blocks => _blocks;
 
     /// <summary>The transactions after the blocks, which are too few for another one.</summary>
-    public ReadOnlySpan<AbortedTransaction> Unpacked => _unpacked;
+    internal ReadOnlySpan<AbortedTransaction> Unpacked => _unpacked;
 
     public bool IsEmpty => _blocks.Count == 0 && _unpacked.Count == 0;
 
@@ -46,10 +46,10 @@ internal readonly struct AbortedTransactions
     }
 
     /// <summary>The transactions whose marker is at or after an offset.</summary>
-    public Enumerator From(Offset offset) => new(Blocks[BlocksBefore(offset)..], Unpacked[UnpackedBefore(offset)..], offset);
+    internal Enumerator From(Offset offset) => new(Blocks[BlocksBefore(offset)..], Unpacked[UnpackedBefore(offset)..], offset);
 
     /// <summary>Drops the transactions whose marker is before an offset, except those that share a block with a later one.</summary>
-    public AbortedTransactions WithoutThoseBefore(Offset offset) =>
+    internal AbortedTransactions WithoutThoseBefore(Offset offset) =>
         new(Skip(_blocks, BlocksBefore(offset)), Skip(_unpacked, UnpackedBefore(offset)));
 
     /// <summary>The transactions that overlap a range of offsets, in the order of their markers; null if there are none.</summary>

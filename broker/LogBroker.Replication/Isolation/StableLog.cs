@@ -11,7 +11,7 @@ namespace LogBroker.Replication;
 /// <param name="StableLimit">The first offset of an open transaction, or of what is not indexed yet; unlimited if there is neither.</param>
 /// <param name="ReadableLimit">Like the stable limit, but ignoring transactions whose commit marker the leader has appended.</param>
 /// <param name="Aborted">The aborted transactions whose records may still be in the log.</param>
-internal sealed record StableLog(Offset StableLimit, Offset ReadableLimit, AbortedTransactions Aborted) : ITransactionOutcomes
+public sealed record StableLog(Offset StableLimit, Offset ReadableLimit, AbortedTransactions Aborted) : ITransactionOutcomes
 {
     public static Offset Unlimited { get; } = new(long.MaxValue);
 
@@ -35,7 +35,7 @@ internal sealed record StableLog(Offset StableLimit, Offset ReadableLimit, Abort
 
     public bool IsAborted(RecordBatch batch) => Aborted.Include(batch);
 
-    public bool HasAborted(LogSlice slice) => slice.Length > 0 && Aborted.Overlapping(slice.BaseOffset, slice.NextOffset) is not null;
+    internal bool HasAborted(LogSlice slice) => slice.Length > 0 && Aborted.Overlapping(slice.BaseOffset, slice.NextOffset) is not null;
 
     /// <summary>Returns the slice itself if no aborted transaction overlaps it. Else disposes it, and returns a filtered copy.</summary>
     /// <exception cref="IOException">The disk could not be read; the slice is disposed.</exception>

@@ -7,7 +7,7 @@ namespace LogBroker.Replication;
 /// Thread-safe, but not reentrant: a change that starts another one deadlocks.
 /// </summary>
 /// <param name="scheduler">Runs the changes, which wait for files; null for the caller's thread.</param>
-internal sealed class ChangeLock(TaskScheduler? scheduler)
+public sealed class ChangeLock(TaskScheduler? scheduler)
 {
     private const int CancelledStopMs = 2_000;
 

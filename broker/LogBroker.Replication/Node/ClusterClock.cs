@@ -11,7 +11,7 @@ namespace LogBroker.Replication;
 public readonly record struct ClockReport(long OwnMs, long AgreedMs, long DeletionMs);
 
 /// <summary>What a node's time rests on.</summary>
-internal enum ClockBasis
+public enum ClockBasis
 {
     /// <summary>Too few clocks are known since the node started. Nothing expires.</summary>
     None,
@@ -33,13 +33,13 @@ internal enum ClockBasis
 /// The time that a majority of the nodes agrees on (R60 in docs/internals/replication.md). Each clock is kept as its offset from this
 /// process's monotonic time. Reads no clock itself. Thread-safe; <see cref="Estimate"/> takes no lock.
 /// </summary>
-internal sealed class ClusterClock(ClockBasis initial)
+public sealed class ClusterClock(ClockBasis initial)
 {
     /// <summary>A node uses its own clock while it is this close to the majority's.</summary>
-    public const long ToleranceMs = 5_000;
+    internal const long ToleranceMs = 5_000;
 
     /// <summary>Clocks that differ by more than this do not agree.</summary>
-    public const long AgreementMs = 60_000;
+    internal const long AgreementMs = 60_000;
 
     /// <summary>A heartbeat that may have been in flight for longer says nothing about its sender's clock.</summary>
     private const long RoundTripMsMax = 2_000;
@@ -63,7 +63,7 @@ internal sealed class ClusterClock(ClockBasis initial)
     /// <param name="report">The clocks in its heartbeat.</param>
     /// <param name="echoedMs">When this node sent the heartbeat that the peer echoes, in monotonic time; 0 if it echoes none.</param>
     /// <param name="monotonicMs">Now.</param>
-    public void OnHeartbeat(NodeId from, ClockReport report, long echoedMs, long monotonicMs)
+    internal void OnHeartbeat(NodeId from, ClockReport report, long echoedMs, long monotonicMs)
     {
         if (monotonicMs - echoedMs <= RoundTripMsMax)
         {
@@ -75,7 +75,7 @@ internal sealed class ClusterClock(ClockBasis initial)
     }
 
     /// <summary>Compares this machine's clock with those of the cluster's other members.</summary>
-    public void Update(IReadOnlyList<ClusterNode> others, long ownMs, long monotonicMs)
+    internal void Update(IReadOnlyList<ClusterNode> others, long ownMs, long monotonicMs)
     {
         lock (_lock)
         {
@@ -149,7 +149,7 @@ internal sealed class ClusterClock(ClockBasis initial)
 /// <param name="LatestOffsetMs">For stamps.</param>
 /// <param name="OwnWithinMs">The machine's clock is used in their place while it is this close.</param>
 /// <param name="OwnOffsetMs">The machine's clock when the clocks were compared.</param>
-internal sealed record ClockEstimate(ClockBasis Basis, long EarliestOffsetMs, long LatestOffsetMs, long OwnWithinMs, long OwnOffsetMs)
+public sealed record ClockEstimate(ClockBasis Basis, long EarliestOffsetMs, long LatestOffsetMs, long OwnWithinMs, long OwnOffsetMs)
 {
     public bool HasAgreedTime => Basis is ClockBasis.Agreed or ClockBasis.LastAgreed;
 
@@ -158,12 +158,12 @@ internal sealed record ClockEstimate(ClockBasis Basis, long EarliestOffsetMs, lo
 
     public long SpreadMs => Basis == ClockBasis.Disputed ? LatestOffsetMs - EarliestOffsetMs : 0;
 
-    public long EarliestMs(long ownMs, long monotonicMs) => OwnIfClose(ownMs, monotonicMs + EarliestOffsetMs);
+    internal long EarliestMs(long ownMs, long monotonicMs) => OwnIfClose(ownMs, monotonicMs + EarliestOffsetMs);
 
-    public long LatestMs(long ownMs, long monotonicMs) => OwnIfClose(ownMs, monotonicMs + LatestOffsetMs);
+    internal long LatestMs(long ownMs, long monotonicMs) => OwnIfClose(ownMs, monotonicMs + LatestOffsetMs);
 
     /// <summary>Includes the machine's clock, unless a majority has outvoted that since it last jumped.</summary>
-    public (long FromMs, long ToMs) PossibleTimes(long ownMs, long monotonicMs)
+    internal (long FromMs, long ToMs) PossibleTimes(long ownMs, long monotonicMs)
     {
         long earliestMs = EarliestMs(ownMs, monotonicMs);
         long latestMs = LatestMs(ownMs, monotonicMs);
@@ -172,7 +172,7 @@ internal sealed record ClockEstimate(ClockBasis Basis, long EarliestOffsetMs, lo
     }
 
     /// <summary>The latest possible time, which is final if all possible times agree.</summary>
-    public AppendTime AppendTime(long ownMs, long monotonicMs)
+    internal AppendTime AppendTime(long ownMs, long monotonicMs)
     {
         (long fromMs, long toMs) = PossibleTimes(ownMs, monotonicMs);
         if (Basis == ClockBasis.None)

@@ -76,7 +76,7 @@ public sealed class ClusterMetrics : IDisposable
     /// <summary>Materialized tables rebuilt from the start of a log.</summary>
     public Counter<long> TableRebuilds { get; }
 
-    internal Meter Meter { get; } = new(MeterName);
+    public Meter Meter { get; } = new(MeterName);
 
     public void Dispose() => Meter.Dispose();
 }

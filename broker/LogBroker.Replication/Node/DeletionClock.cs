@@ -3,12 +3,12 @@ namespace LogBroker.Replication;
 /// <summary>A forward jump of the clock that is not accepted yet.</summary>
 /// <param name="ByMs">Its size.</param>
 /// <param name="HeldMs">The running time for which it has lasted.</param>
-internal readonly record struct HeldJump(long ByMs, long HeldMs);
+public readonly record struct HeldJump(long ByMs, long HeldMs);
 
 /// <summary>What a <see cref="DeletionClock"/> continues from in the next run.</summary>
 /// <param name="TimeMs">Its time, in milliseconds since 1970-01-01.</param>
 /// <param name="Jumps">Oldest first.</param>
-internal sealed record DeletionClockState(long TimeMs, IReadOnlyList<HeldJump> Jumps)
+public sealed record DeletionClockState(long TimeMs, IReadOnlyList<HeldJump> Jumps)
 {
     /// <summary>For a clock that was lost: nothing is old, until one jump to whatever time it is has been accepted.</summary>
     public static DeletionClockState Lost { get; } = new(0, [new HeldJump(DateTimeOffset.MaxValue.ToUnixTimeMilliseconds(), 0)]);

@@ -3,7 +3,7 @@ using Google.Protobuf;
 namespace LogBroker.Replication;
 
 /// <summary>Converts ids to and from their 16 big-endian bytes in Protobuf messages.</summary>
-internal static class IdBytes
+public static class IdBytes
 {
     public static ByteString ToBytes(this Guid id) => UnsafeByteOperations.UnsafeWrap(id.ToByteArray(bigEndian: true));
 

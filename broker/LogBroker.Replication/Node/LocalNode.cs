@@ -7,7 +7,7 @@ namespace LogBroker.Replication;
 /// <summary>
 /// This node's identity, settings, clocks and logger. R60 in docs/internals/replication.md lists the users of each clock. Thread-safe.
 /// </summary>
-internal sealed class LocalNode(TimeProvider time, bool hasPeers = false)
+public sealed class LocalNode(TimeProvider time, bool hasPeers = false)
 {
     private readonly long _started = time.GetTimestamp();
     private DeletionClock? _deletionClock;
@@ -41,7 +41,7 @@ internal sealed class LocalNode(TimeProvider time, bool hasPeers = false)
     public ClusterClock Clock { get; } = new(hasPeers ? ClockBasis.None : ClockBasis.Own);
 
     /// <summary>Milliseconds since 1970-01-01 by this machine's clock, which may be wrong.</summary>
-    public long MachineClockMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
+    internal long MachineClockMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Milliseconds since 1970-01-01 by the cluster's clock, for stamps; the latest time if clocks differ.</summary>
     public long WallClockMs => hasPeers ? Clock.Estimate.LatestMs(MachineClockMs, MonotonicMs) : MachineClockMs;
@@ -50,7 +50,7 @@ internal sealed class LocalNode(TimeProvider time, bool hasPeers = false)
     public long EarliestClockMs => Clock.Estimate.EarliestMs(MachineClockMs, MonotonicMs);
 
     /// <summary>The times that it may be, to check a producer's timestamps.</summary>
-    public (long FromMs, long ToMs) PossibleTimes => Clock.Estimate.PossibleTimes(MachineClockMs, MonotonicMs);
+    internal (long FromMs, long ToMs) PossibleTimes => Clock.Estimate.PossibleTimes(MachineClockMs, MonotonicMs);
 
     /// <summary>The time from which retention counts for a record that is appended now.</summary>
     public AppendTime AppendTime => hasPeers ? Clock.Estimate.AppendTime(MachineClockMs, MonotonicMs) : MachineClockMs;
@@ -78,11 +78,11 @@ internal sealed class LocalNode(TimeProvider time, bool hasPeers = false)
     public long MonotonicMs => Time.GetElapsedTime(_started).Ticks / TimeSpan.TicksPerMillisecond;
 
     /// <summary>The clocks for a heartbeat.</summary>
-    public ClockReport ReportClocks() =>
+    internal ClockReport ReportClocks() =>
         new(MachineClockMs, Clock.Estimate.HasAgreedTime ? WallClockMs : 0, DeletionClock.AcceptedAt(MonotonicMs));
 
     /// <summary>Takes the clocks of a peer's heartbeat, as <see cref="ClusterClock.OnHeartbeat"/> describes them.</summary>
-    public void OnPeerClocks(NodeId from, ClockReport report, long echoedMs)
+    internal void OnPeerClocks(NodeId from, ClockReport report, long echoedMs)
     {
         if (report.DeletionMs != 0)
         {
@@ -93,10 +93,10 @@ internal sealed class LocalNode(TimeProvider time, bool hasPeers = false)
     }
 
     /// <summary>Updates <see cref="Clock"/>. Tick thread only.</summary>
-    public void CompareClocks(IReadOnlyList<ClusterNode> others) => Clock.Update(others, MachineClockMs, MonotonicMs);
+    internal void CompareClocks(IReadOnlyList<ClusterNode> others) => Clock.Update(others, MachineClockMs, MonotonicMs);
 
     /// <summary>Lets the delayed clocks see the time, also if nothing reads them, and returns what the next run continues from.</summary>
-    public DeletionClockState? CaptureDeletionClock()
+    internal DeletionClockState? CaptureDeletionClock()
     {
         _ = KeyExpiryClockMs;
         _ = DeletionClockMs;

@@ -27,7 +27,7 @@ public abstract record NodeSettings
     public long MetadataSnapshotBytes { get; init; } = 32L * 1024 * 1024;
 
     /// <summary>The size of a snapshot's parts, unless a batch must be smaller.</summary>
-    internal int MetadataSnapshotPartBytes { get; init; } = 1_000_000;
+    public int MetadataSnapshotPartBytes { get; init; } = 1_000_000;
 
     /// <summary>Bytes of batches that may wait in the queue of one partition; the excess gets <see cref="ErrorCode.Busy"/>.</summary>
     public long ProduceQueueBytesMax { get; init; } = 64L * 1024 * 1024;

@@ -1,7 +1,7 @@
 namespace LogBroker.Replication;
 
 /// <summary>Shortens queues after a log truncation.</summary>
-internal static class QueueExtensions
+public static class QueueExtensions
 {
     /// <summary>Keeps only the matching elements, in place and in order.</summary>
     public static void Keep<T>(this Queue<T> queue, Func<T, bool> isKept)

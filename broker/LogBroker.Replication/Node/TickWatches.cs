@@ -4,7 +4,7 @@ namespace LogBroker.Replication;
 /// Waits for a condition on this node, such as a partition having a leader. Conditions are checked once per tick on the tick thread, so
 /// they must be cheap. Any thread may wait; stopping the broker ends all waits.
 /// </summary>
-internal sealed class TickWatches(LocalNode self, ChangeLock changes)
+public sealed class TickWatches(LocalNode self, ChangeLock changes)
 {
     private readonly List<Watch> _watches = [];
 

@@ -4,7 +4,7 @@ namespace LogBroker.Replication;
 /// Waits for several tasks, or with a timeout, using plain awaits, so that continuations stay in the caller's context. The framework's
 /// combinators complete on pool threads, which a simulation must not use.
 /// </summary>
-internal static class Waiting
+public static class Waiting
 {
     /// <summary>Awaits the tasks in order. The first failure hides any later ones.</summary>
     public static async Task All(IReadOnlyList<Task> tasks)

@@ -6,7 +6,7 @@ namespace LogBroker.Replication;
 /// The replicas that need ticks. The others sleep and are skipped: a replica's needs change only when its partition's loop polls it, and
 /// that poll wakes it. Used only from the tick thread.
 /// </summary>
-internal sealed class AwakeReplicas
+public sealed class AwakeReplicas
 {
     private readonly ConcurrentQueue<PartitionReplica> _woken = new();
     private readonly List<PartitionReplica> _visiting = [];

@@ -9,7 +9,7 @@ namespace LogBroker.Replication;
 /// Thread-safe. Changes take one lock, which is held while the watcher is notified; reads take no lock.
 /// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
-internal sealed class KnownNodes
+public sealed class KnownNodes
 {
     private readonly ClusterSettings _settings;
     private readonly NodeId _self;
@@ -56,7 +56,7 @@ internal sealed class KnownNodes
         set => _recovery = value;
     }
 
-    public HandshakeData Handshake
+    internal HandshakeData Handshake
     {
         get
         {
@@ -79,7 +79,7 @@ internal sealed class KnownNodes
         node == _self ? _peers.OwnAddress : _peers.Others.FirstOrDefault(n => n.Node == node).PeerAddress ?? "";
 
     /// <summary>Calls the watcher with the peers now and after each change.</summary>
-    public void Watch(Action<PeerList> watcher)
+    internal void Watch(Action<PeerList> watcher)
     {
         lock (_lock)
         {
@@ -89,7 +89,7 @@ internal sealed class KnownNodes
     }
 
     /// <summary>See <see cref="IPeerReceiver.OnHandshake"/>.</summary>
-    public string? OnHandshake(PeerIdentity peer, HandshakeData handshake)
+    internal string? OnHandshake(PeerIdentity peer, HandshakeData handshake)
     {
         lock (_lock)
         {
@@ -125,7 +125,7 @@ internal sealed class KnownNodes
     }
 
     /// <summary>Handles a member list sent by a peer.</summary>
-    public void Receive(ClusterMembers members)
+    internal void Receive(ClusterMembers members)
     {
         lock (_lock)
         {

@@ -14,9 +14,9 @@ namespace LogBroker.Replication;
 /// The checksum is the CRC-32C of the same JSON without it. The file is outside the state store, because a node that loses the store
 /// must still find its peers. Failure policy: a damaged file is treated as missing; the metadata log and the peers restore it.
 /// </summary>
-internal static class MembersFile
+public static class MembersFile
 {
-    public const string FileName = "nodes.json";
+    internal const string FileName = "nodes.json";
 
     private const int BytesMax = 4 * 1024 * 1024;
 

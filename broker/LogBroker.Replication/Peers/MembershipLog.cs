@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Replication;
 
 /// <summary>Log messages about cluster membership; event ids 3090 to 3099, after those of <see cref="ReplicationLog"/>.</summary>
-internal static partial class MembershipLog
+public static partial class MembershipLog
 {
     [LoggerMessage(3090, LogLevel.Warning, "This node is waiting to join cluster {Cluster} and will not bootstrap a new one: {Why}")]
     public static partial void NotAdmitted(ILogger log, string cluster, string why);

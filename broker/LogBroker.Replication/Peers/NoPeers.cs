@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Replication;
 
 /// <summary>The transport of a single-node cluster.</summary>
-internal sealed class NoPeers : IPeerTransport
+public sealed class NoPeers : IPeerTransport
 {
     public void Start(PeerIdentity self, ClusterId? cluster, IPeerReceiver receiver)
     {

@@ -7,7 +7,7 @@ namespace LogBroker.Replication;
 /// Forwards listener requests to other nodes and serves theirs. Messages may be lost, so every request has a timeout. Nothing is
 /// resent, because a request may not be idempotent. Thread-safe.
 /// </summary>
-internal sealed class NodeCalls(LocalNode self, PeerRouter peers, ChangeLock changes) : INodeCalls
+public sealed class NodeCalls(LocalNode self, PeerRouter peers, ChangeLock changes) : INodeCalls
 {
     private const int WaitMsMax = 15_000;
     private const int InFlightMax = 64;

@@ -9,7 +9,7 @@ namespace LogBroker.Replication;
 /// clock. Lost data is resent with the next heartbeat. Thread-safe: one lock, with no outgoing calls under it.
 /// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
-internal sealed class NodeLiveness
+public sealed class NodeLiveness
 {
     private const int SentHistorySize = 64;
 
@@ -31,7 +31,7 @@ internal sealed class NodeLiveness
     /// <summary>Caches the reachable peers, because every partition reads them at every tick.</summary>
     private volatile NodeId[] _reachable = [];
 
-    public NodeLiveness(ClusterSettings settings, NodeId self)
+    internal NodeLiveness(ClusterSettings settings, NodeId self)
     {
         _settings = settings;
         _self = self;
@@ -41,7 +41,7 @@ internal sealed class NodeLiveness
     public IReadOnlyList<NodeId> ReachablePeers => _reachable;
 
     /// <summary>Rises whenever the reachable peers, or the partitions that a peer leads, may have changed.</summary>
-    public long Version => Volatile.Read(ref _version);
+    internal long Version => Volatile.Read(ref _version);
 
     /// <summary>The number of the heartbeats that this node sent last.</summary>
     public long HeartbeatRound => Volatile.Read(ref _heartbeatRounds);
@@ -77,7 +77,7 @@ internal sealed class NodeLiveness
     }
 
     /// <summary>Sets the peers. Returns the dropped ones, whose state is discarded.</summary>
-    public NodeId[] SetPeers(IEnumerable<NodeId> nodes)
+    internal NodeId[] SetPeers(IEnumerable<NodeId> nodes)
     {
         lock (_lock)
         {
@@ -99,7 +99,7 @@ internal sealed class NodeLiveness
         }
     }
 
-    public bool Knows(NodeId node)
+    internal bool Knows(NodeId node)
     {
         lock (_lock)
         {
@@ -109,7 +109,7 @@ internal sealed class NodeLiveness
 
     /// <summary>Advances one tick and returns the heartbeats that are due. The caller fills in the leadership digest and count.</summary>
     /// <param name="nowMs">Monotonic time, used only to timestamp sent heartbeats.</param>
-    public List<(NodeId To, Heartbeat Heartbeat)>? Tick(long nowMs)
+    internal List<(NodeId To, Heartbeat Heartbeat)>? Tick(long nowMs)
     {
         lock (_lock)
         {
@@ -132,7 +132,7 @@ internal sealed class NodeLiveness
     }
 
     /// <summary>Marks this node as shutting down, and returns heartbeats that announce it, to be sent immediately.</summary>
-    public List<(NodeId To, Heartbeat Heartbeat)> BeginShutdown()
+    internal List<(NodeId To, Heartbeat Heartbeat)> BeginShutdown()
     {
         lock (_lock)
         {
@@ -141,7 +141,7 @@ internal sealed class NodeLiveness
         }
     }
 
-    public HeartbeatResult OnHeartbeat(PeerIdentity from, BootId self, Heartbeat heartbeat)
+    internal HeartbeatResult OnHeartbeat(PeerIdentity from, BootId self, Heartbeat heartbeat)
     {
         lock (_lock)
         {
@@ -213,7 +213,7 @@ internal sealed class NodeLiveness
         }
     }
 
-    public void OnLinkUp(PeerIdentity from)
+    internal void OnLinkUp(PeerIdentity from)
     {
         lock (_lock)
         {
@@ -231,7 +231,7 @@ internal sealed class NodeLiveness
     }
 
     /// <summary>Marks a node whose process is known to be dead as unreachable, until its next heartbeat.</summary>
-    public void MarkDead(NodeId node)
+    internal void MarkDead(NodeId node)
     {
         lock (_lock)
         {
@@ -245,7 +245,7 @@ internal sealed class NodeLiveness
     }
 
     /// <summary>Records the partitions that a node reports it leads; false if the list is from another run of its process.</summary>
-    public bool SetLeaderships(PeerIdentity from, IReadOnlyList<PartitionLeadership> partitions)
+    internal bool SetLeaderships(PeerIdentity from, IReadOnlyList<PartitionLeadership> partitions)
     {
         lock (_lock)
         {
@@ -264,7 +264,7 @@ internal sealed class NodeLiveness
     }
 
     /// <summary>How often a node has sent the list of the partitions that it leads, or confirmed it with a heartbeat.</summary>
-    public long ReportsOf(NodeId node)
+    internal long ReportsOf(NodeId node)
     {
         lock (_lock)
         {
@@ -304,7 +304,7 @@ internal sealed class NodeLiveness
     }
 
     /// <summary>True when a node reports that it leads a partition in this epoch.</summary>
-    public bool IsLedBy(PartitionId partition, NodeId node, Epoch epoch)
+    internal bool IsLedBy(PartitionId partition, NodeId node, Epoch epoch)
     {
         lock (_lock)
         {
@@ -354,7 +354,7 @@ internal sealed class NodeLiveness
         }
     }
 
-    public int CountReachable(IReadOnlyList<NodeId> nodes)
+    internal int CountReachable(IReadOnlyList<NodeId> nodes)
     {
         int reachable = 0;
         for (int i = 0; i < nodes.Count; i++)
@@ -375,7 +375,7 @@ internal sealed class NodeLiveness
     /// </summary>
     /// <param name="voters">The nodes.</param>
     /// <param name="nowMs">Monotonic time, as passed to <see cref="Tick"/>, because ticks stop while the process is paused.</param>
-    public long MajorityContactAgeMs(IReadOnlyList<NodeId> voters, long nowMs)
+    internal long MajorityContactAgeMs(IReadOnlyList<NodeId> voters, long nowMs)
     {
         lock (_lock)
         {
@@ -537,7 +537,7 @@ internal sealed class NodeLiveness
 internal readonly record struct HeartbeatResult(bool IsRestarted, bool IsListDue, long EchoedMs);
 
 /// <summary>A leader and its epoch; none when there is no leader.</summary>
-internal readonly record struct KnownLeader(NodeId Node, Epoch Epoch)
+public readonly record struct KnownLeader(NodeId Node, Epoch Epoch)
 {
     /// <summary>The replicas that are not in sync, as the leader reports; see <see cref="PartitionLeadership.Lagging"/>.</summary>
     public IReadOnlyList<NodeId> Lagging { get => field ?? []; init; }

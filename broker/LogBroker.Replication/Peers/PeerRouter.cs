@@ -9,7 +9,7 @@ namespace LogBroker.Replication;
 /// cluster has a router too, without peers. Messages without a recipient are dropped; senders repeat what matters. Slices and buffers are
 /// released on every path. Thread-safe; calls replicas only to enqueue work. Rules: docs/internals/replication.md.
 /// </summary>
-internal sealed class PeerRouter : IPeerReceiver
+public sealed class PeerRouter : IPeerReceiver
 {
     private const int EarlyMessagesMax = 4096;
 
@@ -52,7 +52,7 @@ internal sealed class PeerRouter : IPeerReceiver
         _leaderships = new OwnLeaderships(Self, _replicas);
     }
 
-    public NodeId Self { get; }
+    internal NodeId Self { get; }
 
     public BootId Boot { get; }
 
@@ -100,7 +100,7 @@ internal sealed class PeerRouter : IPeerReceiver
     public int CountReachable(IReadOnlyList<NodeId> nodes) => Liveness is null ? nodes.Count : Liveness.CountReachable(nodes);
 
     /// <summary>Milliseconds since a majority was last known to be in contact with this node; 0 in a single-node cluster.</summary>
-    public long MajorityContactAgeMs(IReadOnlyList<NodeId> voters, long nowMs) => Liveness?.MajorityContactAgeMs(voters, nowMs) ?? 0;
+    internal long MajorityContactAgeMs(IReadOnlyList<NodeId> voters, long nowMs) => Liveness?.MajorityContactAgeMs(voters, nowMs) ?? 0;
 
     /// <summary>Routes messages to the replica from now on, and delivers one that arrived shortly before it existed.</summary>
     public void Add(PartitionReplica replica)
@@ -168,10 +168,10 @@ internal sealed class PeerRouter : IPeerReceiver
     }
 
     /// <summary>The bytes of log entries in the send queue to a peer.</summary>
-    public long QueuedBytes(NodeId to) => _transport.QueuedBytes(to);
+    internal long QueuedBytes(NodeId to) => _transport.QueuedBytes(to);
 
     /// <summary>Schedules the replica when the send queue has capacity again.</summary>
-    public void WaitForCapacity(NodeId to, ReplicaScheduler replica)
+    internal void WaitForCapacity(NodeId to, ReplicaScheduler replica)
     {
         lock (_waitingToSend)
         {
@@ -480,7 +480,7 @@ internal sealed class PeerRouter : IPeerReceiver
 }
 
 /// <summary>Handles node-level peer messages: bootstrap, join, registration. Called on any thread; must not block.</summary>
-internal interface INodeMessages
+public interface INodeMessages
 {
     void Received(PeerIdentity from, PeerMessage message);
 

@@ -8,7 +8,7 @@ namespace LogBroker.Replication;
 /// </summary>
 /// <param name="self">This node.</param>
 /// <param name="mayRespond">False for a node that is not worth waiting for, as after its link broke. Checked at each tick.</param>
-internal sealed class PendingRequests<TId, TResponse>(LocalNode self, Func<NodeId, bool> mayRespond)
+public sealed class PendingRequests<TId, TResponse>(LocalNode self, Func<NodeId, bool> mayRespond)
     where TId : notnull
     where TResponse : class
 {

@@ -26,18 +26,18 @@ public static class RecoveryMessages
         && decision.Partitions.All(p => p.TopicId.Length == IdBytes && p.Voters.Contains(p.Source))
         && decision.Partitions.FirstOrDefault()?.Partition() == MetadataPartition.PartitionId;
 
-    internal static PartitionId Partition(this RecoveryReport.Types.Partition entry) => new(new TopicId(entry.TopicId.ToId()), entry.Index);
+    public static PartitionId Partition(this RecoveryReport.Types.Partition entry) => new(new TopicId(entry.TopicId.ToId()), entry.Index);
 
-    internal static PartitionId Partition(this Protocol.Peer.V1.ReplicaState state) =>
+    public static PartitionId Partition(this Protocol.Peer.V1.ReplicaState state) =>
         new(new TopicId(state.TopicId.ToIdOrEmpty()), state.Index);
 
-    internal static PartitionId Partition(this RecoveryDecision.Types.Partition entry) =>
+    public static PartitionId Partition(this RecoveryDecision.Types.Partition entry) =>
         new(new TopicId(entry.TopicId.ToId()), entry.Index);
 
-    internal static NodeId[] VoterIds(this RecoveryDecision.Types.Partition entry) => [.. entry.Voters.Select(v => new NodeId(v))];
+    public static NodeId[] VoterIds(this RecoveryDecision.Types.Partition entry) => [.. entry.Voters.Select(v => new NodeId(v))];
 
     /// <summary>The reassignment id of the recovered voter sets: the offset at which the metadata log is continued.</summary>
-    internal static long Change(this RecoveryDecision decision) => decision.Partitions[0].End;
+    public static long Change(this RecoveryDecision decision) => decision.Partitions[0].End;
 
-    internal static bool IsFor(this RecoveryDecision decision, ByteString request) => decision.Survivors.Any(s => s.RequestId == request);
+    public static bool IsFor(this RecoveryDecision decision, ByteString request) => decision.Survivors.Any(s => s.RequestId == request);
 }

@@ -9,7 +9,7 @@ namespace LogBroker.Replication;
 /// <remarks>Rule numbers refer to docs/internals/replication.md.</remarks>
 /// <param name="Request">The pending request, or null.</param>
 /// <param name="Decision">The last decision that was stored here, or null. It stays, because another survivor may still need it.</param>
-internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision? Decision)
+public sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision? Decision)
 {
     private const string Command = "`logbroker storage recover`";
 
@@ -57,18 +57,18 @@ internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision?
         return loaded;
     }
 
-    public static string FencedMessage(NodeId node) =>
+    internal static string FencedMessage(NodeId node) =>
         $"node {node} is fenced: the cluster was recovered without its data directory. Move that directory aside, because it may have "
         + "records that the cluster lost, and start the node with an empty one";
 
     public static string WaitingMessage(NodeId node) => $"node {node} is recovering from a lost majority and accepts only the survivors";
 
     /// <summary>True if a peer shows that the cluster was recovered without this node's directory.</summary>
-    public bool IsFencedBy(ClusterMembers own, HandshakeData peer) =>
+    internal bool IsFencedBy(ClusterMembers own, HandshakeData peer) =>
         Request is null && peer is { RecoveryRequest: null, Members: { } theirs } && theirs.Recovery.Epoch > own.Recovery.Epoch;
 
     /// <summary>The error and remedy for a rejected peer; null if no recovery separates the two nodes.</summary>
-    public string? RefusalOf(NodeId self, ClusterMembers own, NodeId peer, HandshakeData handshake)
+    internal string? RefusalOf(NodeId self, ClusterMembers own, NodeId peer, HandshakeData handshake)
     {
         if (Request is not null)
         {

@@ -4,7 +4,7 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>A partition with no replica on this node; its leader is known from heartbeats. Thread-safe.</summary>
-internal sealed class RemotePartition(PartitionId id, PeerRouter peers, Func<NodeId, string?> clientAddressOf)
+public sealed class RemotePartition(PartitionId id, PeerRouter peers, Func<NodeId, string?> clientAddressOf)
 {
     /// <summary>The leader, as reported in its own heartbeats.</summary>
     public ReplicaView View

@@ -10,7 +10,7 @@ namespace LogBroker.Replication;
 /// Discards the recorded generations of the peers and the state derived from committed records. Skips all epochs that any backup has seen,
 /// because their records could now differ. The member list counts restores, so nodes with older data are rejected.
 /// </summary>
-internal static class RestoredCluster
+public static class RestoredCluster
 {
     /// <summary>More elections than there are between two backups that are restored together.</summary>
     private const int EpochGap = 10_000;

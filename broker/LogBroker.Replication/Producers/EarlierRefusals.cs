@@ -10,7 +10,7 @@ namespace LogBroker.Replication;
 /// There is one per broker, because a batch may be rejected before its partition is hosted. Thread-safe. State is dropped with its stream,
 /// and is bounded per stream by evicting the oldest rejection.
 /// </summary>
-internal sealed class EarlierRefusals(LocalNode self)
+public sealed class EarlierRefusals(LocalNode self)
 {
     internal const int RefusalsPerStreamMax = 1024;
 
@@ -69,7 +69,7 @@ internal sealed class EarlierRefusals(LocalNode self)
     }
 
     /// <summary>Finds the sequence of the producer's earliest rejected batch on the stream; false unless it precedes this batch.</summary>
-    public bool TryFind(IProduceCallback callback, TopicPartition partition, in ProducerBatch batch, out int sequence)
+    internal bool TryFind(IProduceCallback callback, TopicPartition partition, in ProducerBatch batch, out int sequence)
     {
         sequence = -1;
         if (!_isUsed || !_streams.TryGetValue(callback, out StreamRefusals? stream))
@@ -95,7 +95,7 @@ internal sealed class EarlierRefusals(LocalNode self)
     /// True if the producer may still resend an earlier batch that was rejected on the stream, under the topic's name or its id. Also true
     /// while that is unknown, because a recent rejection was evicted.
     /// </summary>
-    public bool MayOvertake(IProduceCallback callback, TopicPartition partition, TopicId topic, in ProducerBatch batch)
+    internal bool MayOvertake(IProduceCallback callback, TopicPartition partition, TopicId topic, in ProducerBatch batch)
     {
         if (!_isUsed || !_streams.TryGetValue(callback, out StreamRefusals? stream))
         {
@@ -115,7 +115,7 @@ internal sealed class EarlierRefusals(LocalNode self)
     /// Clears the rejections up to an accepted batch. Later rejections remain: those batches have not been resent yet, or were rejected
     /// while this one was in the partition's queue.
     /// </summary>
-    public void Clear(IProduceCallback callback, TopicPartition partition, in ProducerBatch batch)
+    internal void Clear(IProduceCallback callback, TopicPartition partition, in ProducerBatch batch)
     {
         if (!_isUsed || !_streams.TryGetValue(callback, out StreamRefusals? stream))
         {

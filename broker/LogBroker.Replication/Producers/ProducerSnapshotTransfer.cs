@@ -9,7 +9,7 @@ namespace LogBroker.Replication;
 /// leader stored before its own log start moved. Without it, the replica would append a resent batch twice once it leads. Those fetch
 /// responses carry the snapshot instead of log entries. It holds only committed state. Used only from the partition's loop.
 /// </summary>
-internal sealed class ProducerSnapshotTransfer(ReplicaContext replica, ReplicaProducers producers)
+public sealed class ProducerSnapshotTransfer(ReplicaContext replica, ReplicaProducers producers)
 {
     /// <summary>Size limit of a sent snapshot; beyond it the longest-idle producers are dropped.</summary>
     public const int SentBytesMax = 4 * 1024 * 1024;
@@ -17,16 +17,16 @@ internal sealed class ProducerSnapshotTransfer(ReplicaContext replica, ReplicaPr
     private byte[]? _received; // from a fetch response; kept until the current poll ends
 
     /// <summary>True for responses that carry a snapshot instead of entries.</summary>
-    public static bool CarriesSnapshot(FetchResult result) => result.Outcome == FetchOutcome.Reset || result.GrantsVotingRights;
+    internal static bool CarriesSnapshot(FetchResult result) => result.Outcome == FetchOutcome.Reset || result.GrantsVotingRights;
 
     /// <summary>
     /// True if this leader's stored snapshot reaches the start of its epoch. No replica's log starts after that, unless it starts where
     /// this leader's does.
     /// </summary>
-    public bool MayGrantVotingRights() => producers.EnsureSnapshotCovers(replica.Core.Epochs.LastStart);
+    internal bool MayGrantVotingRights() => producers.EnsureSnapshotCovers(replica.Core.Epochs.LastStart);
 
     /// <summary>Attaches the snapshot if the message is a reset or a readmission.</summary>
-    public PartitionMessage With(PartitionMessage message)
+    internal PartitionMessage With(PartitionMessage message)
     {
         bool carries = message is { Entries: null, Message: FetchResult result } && CarriesSnapshot(result);
         if (!carries || producers.Stored is not { } snapshot)
@@ -39,7 +39,7 @@ internal sealed class ProducerSnapshotTransfer(ReplicaContext replica, ReplicaPr
     }
 
     /// <summary>Keeps the snapshot that came with a fetch response, if any.</summary>
-    public void Receive(FetchResult result, BatchBuffer? received)
+    internal void Receive(FetchResult result, BatchBuffer? received)
     {
         if (CarriesSnapshot(result) && received is { Length: > 0 } bytes)
         {
@@ -48,7 +48,7 @@ internal sealed class ProducerSnapshotTransfer(ReplicaContext replica, ReplicaPr
     }
 
     /// <summary>The received snapshot if it covers everything before a log start; else null.</summary>
-    public byte[]? TakeReceived(Offset start)
+    internal byte[]? TakeReceived(Offset start)
     {
         byte[]? snapshot = _received;
         _received = null;
@@ -56,5 +56,5 @@ internal sealed class ProducerSnapshotTransfer(ReplicaContext replica, ReplicaPr
     }
 
     /// <summary>Discards an unused snapshot after all messages of a poll have been handled.</summary>
-    public void Drop() => _received = null;
+    internal void Drop() => _received = null;
 }

@@ -4,24 +4,24 @@ using LogBroker.Protocol;
 namespace LogBroker.Replication;
 
 /// <summary>One remembered batch of a producer.</summary>
-internal struct ProducerSlot
+public struct ProducerSlot
 {
-    public int BaseSequence;
+    internal int BaseSequence;
     public int LastSequence;
-    public Offset BaseOffset;
-    public Offset NextOffset;
-    public Epoch LeaderEpoch;
-    public long AppendTimeMs;
-    public int Bytes;
-    public bool HasCrc;
-    public uint Crc;
+    internal Offset BaseOffset;
+    internal Offset NextOffset;
+    internal Epoch LeaderEpoch;
+    internal long AppendTimeMs;
+    internal int Bytes;
+    internal bool HasCrc;
+    internal uint Crc;
 }
 
 /// <summary>
 /// The last batches of one idempotent producer in one partition: a ring of <see cref="Limits.ProducerWindowBatches"/>, and its place
 /// in the table's order of last appends. Owned by its <see cref="ProducerTable"/>.
 /// </summary>
-internal sealed class ProducerState(ProducerId id)
+public sealed class ProducerState(ProducerId id)
 {
     private Ring _slots;
 
@@ -37,35 +37,35 @@ internal sealed class ProducerState(ProducerId id)
     public long LastAppendMs { get; set; }
 
     /// <summary>The base offset of the batch that was its newest when a compaction was planned; zero before the first.</summary>
-    public Offset PlannedBatch { get; set; } = Offset.Zero;
+    internal Offset PlannedBatch { get; set; } = Offset.Zero;
 
     /// <summary>The previous producer in the order of last appends.</summary>
-    public ProducerState? Older { get; set; }
+    internal ProducerState? Older { get; set; }
 
     /// <summary>The next producer in the order of last appends.</summary>
-    public ProducerState? Newer { get; set; }
+    internal ProducerState? Newer { get; set; }
 
     /// <summary>The sequence that the next batch must begin with; only with <see cref="Count"/> above 0.</summary>
-    public int ExpectedSequence => (int)((this[Count - 1].LastSequence + 1L) & int.MaxValue);
+    internal int ExpectedSequence => (int)((this[Count - 1].LastSequence + 1L) & int.MaxValue);
 
     /// <summary>
     /// How many sequences before <see cref="ExpectedSequence"/> are known to be written without a gap. A lower bound: a snapshot has only
     /// the remembered batches, and compaction removes older ones from the log.
     /// </summary>
-    public long WrittenSequences { get; private set; }
+    internal long WrittenSequences { get; private set; }
 
     /// <summary>Where the next batch goes in the ring.</summary>
-    public int Next { get; private set; }
+    internal int Next { get; private set; }
 
     /// <summary>A remembered batch, 0 being the oldest.</summary>
     public ref ProducerSlot this[int age] =>
         ref _slots[(Next - Count + age + (2 * Limits.ProducerWindowBatches)) % Limits.ProducerWindowBatches];
 
     /// <summary>The slot that the next <see cref="Push"/> overwrites.</summary>
-    public ProducerSlot Overwritten => _slots[Next];
+    internal ProducerSlot Overwritten => _slots[Next];
 
     /// <summary>Remembers a batch, forgetting the oldest when the window is full; another epoch forgets all.</summary>
-    public void Push(short epoch, in ProducerSlot slot)
+    internal void Push(short epoch, in ProducerSlot slot)
     {
         if (epoch != Epoch)
         {
@@ -85,7 +85,7 @@ internal sealed class ProducerState(ProducerId id)
     }
 
     /// <summary>Undoes the last <see cref="Push"/>.</summary>
-    public void Restore(short epoch, int next, int count, long writtenSequences, in ProducerSlot overwritten)
+    internal void Restore(short epoch, int next, int count, long writtenSequences, in ProducerSlot overwritten)
     {
         Epoch = epoch;
         Next = next;

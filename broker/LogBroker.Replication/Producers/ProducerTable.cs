@@ -27,7 +27,7 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
     internal Func<ProducerId, bool>? IsPinned { get; init; }
 
     /// <summary>Producers in the order of their last appends, for snapshots.</summary>
-    internal IEnumerable<ProducerState> OldestFirst
+    public IEnumerable<ProducerState> OldestFirst
     {
         get
         {

@@ -11,7 +11,7 @@ namespace LogBroker.Replication;
 /// Records may be deleted only once a stored snapshot covers them (<see cref="EnsureSnapshotCovers"/>), because a resent batch must be
 /// recognized after a restart too. Used only from the partition's loop.
 /// </summary>
-internal sealed class ReplicaProducers(ReplicaContext replica)
+public sealed class ReplicaProducers(ReplicaContext replica)
 {
 
     /// <summary>Batches of idempotent producers that were replicated and are not committed yet, in log order.</summary>
@@ -32,13 +32,13 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     public ProducerTable Table => _table;
 
     /// <summary>The stored snapshot covers the records before this offset; none if that is not known yet.</summary>
-    public Offset StoredUpTo => _storedUpTo;
+    internal Offset StoredUpTo => _storedUpTo;
 
     /// <summary>Counts bytes that the leader appended; their producers are already in the table.</summary>
-    public void OnAppended(int bytes) => _bytesSinceSnapshot += bytes;
+    internal void OnAppended(int bytes) => _bytesSinceSnapshot += bytes;
 
     /// <summary>Queues the producer batches among the entries that a follower appended up to an end; returns the bytes appended.</summary>
-    public int OnReplicated(ReadOnlySpan<byte> entries, Offset end)
+    internal int OnReplicated(ReadOnlySpan<byte> entries, Offset end)
     {
         int bytes = 0;
         while (entries.Length >= BatchHeader.Bytes)
@@ -70,7 +70,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     /// Adds newly committed batches to a follower's table; a leader's already has its appends. A follower that is copying the log builds
     /// its table as early as possible, or it would later have to reread the whole copy while producers wait.
     /// </summary>
-    public void Commit(Offset highWatermark)
+    internal void Commit(Offset highWatermark)
     {
         if (replica.HasServed)
         {
@@ -100,14 +100,14 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     }
 
     /// <summary>Forgets the batches that a truncation to this end removed.</summary>
-    public void Truncate(Offset end)
+    internal void Truncate(Offset end)
     {
         _replicated.Keep(b => b.NextOffset <= end);
         _replicatedFrom = Offset.Min(_replicatedFrom, end);
     }
 
     /// <summary>Called on loss of leadership: another leader may truncate batches that are in the table and the last snapshot.</summary>
-    public void OnLeadershipLost()
+    internal void OnLeadershipLost()
     {
         Offset end = replica.Core.End;
         if (replica.HasServed && end > replica.Core.HighWatermark)
@@ -124,7 +124,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     }
 
     /// <summary>Drops the table, whose batches may be truncated or are gone. It is rebuilt on demand.</summary>
-    public void Forget(Offset from)
+    internal void Forget(Offset from)
     {
         _table = NewTable(replica);
         _upTo = null;
@@ -137,7 +137,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     /// Deletes a snapshot that covers committed records after an end, before they are truncated. Returns false if it also covers records
     /// that are no longer in the log, because it is their only trace.
     /// </summary>
-    public bool TryPrepareTruncatingCommitted(Offset end)
+    internal bool TryPrepareTruncatingCommitted(Offset end)
     {
         if (Stored is not { } snapshot || ProducerSnapshot.UpToOf(snapshot) <= end)
         {
@@ -156,13 +156,13 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     }
 
     /// <summary>Removes producers that have been idle for the expiry time.</summary>
-    public void Expire() => _table.Expire(replica.Self.MonotonicMs);
+    internal void Expire() => _table.Expire(replica.Self.MonotonicMs);
 
     /// <summary>
     /// Snapshots everything that the table covers, and stores it once the log is committed and durable that far. An earlier offset cannot
     /// be snapshotted: a producer that appended a full window after it has no trace left of its batches before it.
     /// </summary>
-    public void SnapshotIfDue()
+    internal void SnapshotIfDue()
     {
         if (_bytesSinceSnapshot >= replica.Self.Settings.SnapshotIntervalBytes)
         {
@@ -173,7 +173,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     }
 
     /// <summary>Stores the snapshot that waits, if the log is now committed and durable that far.</summary>
-    public void StoreSnapshot()
+    internal void StoreSnapshot()
     {
         if (_snapshot is { } snapshot && Offset.Min(replica.Core.Durable.Offset, replica.Core.HighWatermark) >= _snapshotUpTo)
         {
@@ -183,7 +183,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     }
 
     /// <summary>True if a stored snapshot covers the records before an offset, so they may be deleted. Else starts one.</summary>
-    public bool EnsureSnapshotCovers(Offset before)
+    internal bool EnsureSnapshotCovers(Offset before)
     {
         if (_storedUpTo < before)
         {
@@ -205,7 +205,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     }
 
     /// <summary>Stores a snapshot at close, if everything that the table covers is committed and durable.</summary>
-    public void StoreAtClose(bool hasServed)
+    internal void StoreAtClose(bool hasServed)
     {
         LogBounds bounds = replica.Log.Bounds;
         Offset? covered = hasServed ? bounds.End : _upTo;
@@ -216,10 +216,10 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     }
 
     /// <summary>The snapshot in the state store, or null.</summary>
-    public byte[]? Stored => replica.Env.Logs.State.Get(StateKey.Of(replica.Id, StateKind.ProducerSnapshot));
+    internal byte[]? Stored => replica.Env.Logs.State.Get(StateKey.Of(replica.Id, StateKind.ProducerSnapshot));
 
     /// <summary>Stores a producer snapshot and the high watermark; unsynced, because both can be rebuilt.</summary>
-    public void Store(byte[] snapshot, Offset upTo)
+    internal void Store(byte[] snapshot, Offset upTo)
     {
         _storedUpTo = upTo;
         var batch = new StateBatch();
@@ -229,7 +229,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     }
 
     /// <summary>Replaces the local state with another replica's snapshot, which is added to a state store batch.</summary>
-    public void Replace(byte[] snapshot, StateBatch batch)
+    internal void Replace(byte[] snapshot, StateBatch batch)
     {
         batch.Put(StateKey.Of(replica.Id, StateKind.ProducerSnapshot), snapshot);
         _storedUpTo = ProducerSnapshot.UpToOf(snapshot);
@@ -237,7 +237,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     }
 
     /// <summary>True if records were deleted that the snapshot does not cover.</summary>
-    public bool LacksDeletedRecords(byte[]? snapshot) =>
+    internal bool LacksDeletedRecords(byte[]? snapshot) =>
         (snapshot is null ? Offset.Zero : ProducerSnapshot.UpToOf(snapshot)) < replica.Core.LogStart;
 
     /// <summary>True when the table covers the log up to the high watermark, after reading what it lacks.</summary>
@@ -245,7 +245,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
 
     /// <summary>Rebuilds the table to the high watermark, if needed, from the snapshot and the log. Returns any read error.</summary>
     /// <param name="storesWhatItRead">False to store no snapshot of the rebuilt table until one is due.</param>
-    public BrokerError? Recover(bool storesWhatItRead = true)
+    internal BrokerError? Recover(bool storesWhatItRead = true)
     {
         if (_upTo is not null || replica.Core.HighWatermark < _replicatedFrom)
         {

@@ -6,7 +6,7 @@ namespace LogBroker.Replication;
 /// Tracks how far a replica lags its leader in time, for readers that report staleness or must know that they miss nothing. Written by the
 /// partition's loop, read by any thread. Rules: docs/internals/replication.md.
 /// </summary>
-internal sealed class FollowerLag(ReplicaContext replica)
+public sealed class FollowerLag(ReplicaContext replica)
 {
     private bool _hasReachedEnd;
     private bool _isAtEnd;
@@ -45,7 +45,7 @@ internal sealed class FollowerLag(ReplicaContext replica)
     }
 
     /// <summary>Records the high watermark of a fetch response.</summary>
-    public void OnResponse(Offset highWatermark)
+    internal void OnResponse(Offset highWatermark)
     {
         if (replica.Core.HasAllCommitted)
         {
@@ -62,7 +62,7 @@ internal sealed class FollowerLag(ReplicaContext replica)
     }
 
     /// <summary>This replica has everything that was ever committed, as leader or as follower.</summary>
-    public void OnAllCommitted()
+    internal void OnAllCommitted()
     {
         if (_firstCommittedEnd < 0)
         {
@@ -80,7 +80,7 @@ internal sealed class FollowerLag(ReplicaContext replica)
     }
 
     /// <summary>A former leader has all that it knew to be committed, and must learn from the next one if there is more.</summary>
-    public void OnLeadershipLost()
+    internal void OnLeadershipLost()
     {
         Volatile.Write(ref _isAtEnd, false);
         Volatile.Write(ref _hasReachedEnd, true);
@@ -88,7 +88,7 @@ internal sealed class FollowerLag(ReplicaContext replica)
     }
 
     /// <summary>Called after the log was reset.</summary>
-    public void Forget()
+    internal void Forget()
     {
         Volatile.Write(ref _isAtEnd, false);
         Volatile.Write(ref _hasReachedEnd, false);

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Replication;
 
 /// <summary>A feature that attaches hooks to a node's replicas. The broker holds a list of them.</summary>
-internal interface IReplicaPlugin
+public interface IReplicaPlugin
 {
     /// <summary>Called for each opened replica, before its first poll. Any thread.</summary>
     void Attach(PartitionReplica replica);

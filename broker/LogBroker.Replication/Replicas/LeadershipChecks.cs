@@ -6,7 +6,7 @@ namespace LogBroker.Replication;
 /// confirmed leader has everything that was committed. Requests may come from any thread; the rest runs on the partition's loop.
 /// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
-internal sealed class LeadershipChecks(ReplicaContext replica)
+public sealed class LeadershipChecks(ReplicaContext replica)
 {
     /// <summary>How long a reader waits for a check (R29).</summary>
     public static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(1);
@@ -14,7 +14,7 @@ internal sealed class LeadershipChecks(ReplicaContext replica)
     private readonly List<(long Round, Action<bool> Done)> _waiting = [];
 
     /// <summary>Returns true once leadership is confirmed, false if this replica is not the leader or steps down.</summary>
-    public Task<bool> Request()
+    internal Task<bool> Request()
     {
         var done = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         replica.Scheduler.Post(() => Request(done.SetResult));
@@ -22,7 +22,7 @@ internal sealed class LeadershipChecks(ReplicaContext replica)
     }
 
     /// <summary>Starts a check and reports its result to a callback, which may be called immediately. Partition loop only.</summary>
-    public void Request(Action<bool> done)
+    internal void Request(Action<bool> done)
     {
         bool leads = replica.Core.KnowsHighWatermark || (replica.Core.HoldsLeadership && replica.HasServed); // R33: also between epochs
         if (replica.Lifecycle == ReplicaLifecycle.Stopped || !leads)
@@ -40,7 +40,7 @@ internal sealed class LeadershipChecks(ReplicaContext replica)
     }
 
     /// <summary>Completes the checks whose result is known.</summary>
-    public void CompleteReady()
+    internal void CompleteReady()
     {
         for (int i = 0; i < _waiting.Count; i++)
         {

@@ -7,7 +7,7 @@ namespace LogBroker.Replication;
 /// Looks up offsets in a leader's partition, by timestamp or relative to its start or end. It waits only if the archive may have the
 /// result. Any thread. Rules: docs/internals/transactions.md and docs/internals/archive.md.
 /// </summary>
-internal sealed class OffsetLookup(ReplicaContext replica)
+public sealed class OffsetLookup(ReplicaContext replica)
 {
     private IReadOnlyList<OffsetGap> Gaps => replica.Topic.GapsOf(replica.Log.Id.Index);
 

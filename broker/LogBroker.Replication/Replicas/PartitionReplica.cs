@@ -13,7 +13,7 @@ namespace LogBroker.Replication;
 /// Failure policy: a full disk is reported to producers; any other failed write or sync terminates the process, and nothing is acknowledged
 /// after it. Damage quarantines only this replica. Rules: docs/internals/replication.md.
 /// </summary>
-internal sealed class PartitionReplica
+public sealed class PartitionReplica
 {
     private readonly ReplicaContext _replica;
     private readonly ReplicaProducers _producers;
@@ -145,7 +145,7 @@ internal sealed class PartitionReplica
     public bool HasLeader => _replica.HasLeader;
 
     /// <summary>Any thread; may be slightly stale.</summary>
-    public bool HasVotingRights => Core.HasVotingRights;
+    internal bool HasVotingRights => Core.HasVotingRights;
 
     /// <summary>True if it has voting rights, and is not in doubt (R68). Any thread; may be slightly stale.</summary>
     public bool HasFullVote => Votes.IsFull(Core.HasVotingRights, Core.IsInDoubt, VoterConfig.IsOnly(Self.Id));
@@ -178,10 +178,10 @@ internal sealed class PartitionReplica
     public ReplicaProducers Producers => _producers;
 
     /// <summary>Sends messages to other replicas. Partition loop only.</summary>
-    public ReplicaOutbox Outbox { get; }
+    internal ReplicaOutbox Outbox { get; }
 
     /// <summary>Counts and logs invalid messages from other replicas. Partition loop only.</summary>
-    public PeerFaults Faults { get; }
+    internal PeerFaults Faults { get; }
 
     /// <summary>The hooks that observe this replica's log and leadership.</summary>
     public ReplicaHooks Hooks => _replica.Hooks;

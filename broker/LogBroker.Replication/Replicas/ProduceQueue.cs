@@ -1,7 +1,7 @@
 namespace LogBroker.Replication;
 
 /// <summary>Broker-wide limit on the bytes of queued batches. Thread-safe.</summary>
-internal sealed class ProduceBudget(long bytesMax)
+public sealed class ProduceBudget(long bytesMax)
 {
     private long _bytes;
 

@@ -7,7 +7,7 @@ namespace LogBroker.Replication;
 /// leader has compacted away, before the newer one has arrived.
 /// Thread-safe, except <see cref="OnEntries"/> and <see cref="OnCaughtUp"/>, which run on the partition's loop.
 /// </summary>
-internal sealed class ReplicaConsistency(ReplicaContext replica)
+public sealed class ReplicaConsistency(ReplicaContext replica)
 {
     private long _consistentFrom = long.MaxValue;
 
@@ -28,7 +28,7 @@ internal sealed class ReplicaConsistency(ReplicaContext replica)
     });
 
     /// <summary>Handles entries from the leader (none if caught up). Compacted entries may lack earlier records.</summary>
-    public void OnEntries(ReadOnlySpan<byte> entries)
+    internal void OnEntries(ReadOnlySpan<byte> entries)
     {
         if (!replica.Topic.Config.IsCompacted)
         {
@@ -47,13 +47,13 @@ internal sealed class ReplicaConsistency(ReplicaContext replica)
     }
 
     /// <summary>Records that this replica has all committed records, up to its known high watermark.</summary>
-    public void OnCaughtUp()
+    internal void OnCaughtUp()
     {
         Volatile.Write(ref _consistentFrom, replica.Core.HighWatermark.Value);
         replica.Hooks.Each(static hook => hook.OnCaughtUp());
     }
 
-    public static bool HasCompactedBatch(ReadOnlySpan<byte> entries)
+    internal static bool HasCompactedBatch(ReadOnlySpan<byte> entries)
     {
         while (!entries.IsEmpty && RecordBatch.TryParse(entries, Limits.BatchBytesMax, out RecordBatch batch) == BatchFault.None)
         {

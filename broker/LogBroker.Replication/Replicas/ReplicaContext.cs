@@ -9,7 +9,7 @@ namespace LogBroker.Replication;
 /// Ownership: <see cref="Core"/> and all mutations belong to the partition's loop. Any thread may read the topic, the leader state, the
 /// voters, the lifecycle stage and what the log publishes, and may use <see cref="Scheduler"/>. Rules: docs/internals/replication.md.
 /// </summary>
-internal sealed class ReplicaContext(
+public sealed class ReplicaContext(
     ReplicaEnvironment env, ReplicaScheduler scheduler, PartitionLog log, RaftCore core, ReplicaIdentity identity)
 {
     private ReplicaView _view = ReplicaView.Starting;
@@ -22,25 +22,25 @@ internal sealed class ReplicaContext(
 
     public ReplicaEnvironment Env => env;
 
-    public LocalNode Self { get; } = env.Self;
+    internal LocalNode Self { get; } = env.Self;
 
-    public ReplicaScheduler Scheduler => scheduler;
+    internal ReplicaScheduler Scheduler => scheduler;
 
-    public PartitionLog Log => log;
+    internal PartitionLog Log => log;
 
     /// <summary>Decides elections, replication and the high watermark; the replica applies its decisions.</summary>
-    public RaftCore Core => core;
+    internal RaftCore Core => core;
 
     /// <summary>This replica's identity when it was opened.</summary>
     public ReplicaIdentity Identity => identity;
 
     /// <summary>The voter sets of the log's last epoch marker (R31).</summary>
-    public VoterSets VoterConfig => _voterConfig;
+    internal VoterSets VoterConfig => _voterConfig;
 
     /// <summary>All nodes in <see cref="VoterConfig"/>, the preferred leader first. Immutable.</summary>
-    public IReadOnlyList<NodeId> Voters => _voters;
+    internal IReadOnlyList<NodeId> Voters => _voters;
 
-    public PartitionId Id => log.Id;
+    internal PartitionId Id => log.Id;
 
     /// <summary>True for the replica of the metadata partition, whose learners are never throttled or queued (R43).</summary>
     public bool IsMetadata => log.Id.Topic == MetadataPartition.TopicId;
@@ -52,7 +52,7 @@ internal sealed class ReplicaContext(
     public long AppendedRecords { get; set; }
 
     /// <summary>The expected next leader, sent in acknowledgements while a reassignment removes this one. Partition loop only.</summary>
-    public NodeId NextLeader { get; set; }
+    internal NodeId NextLeader { get; set; }
 
     /// <summary>The partition's index in its topic.</summary>
     public required int Index { get; init; }
@@ -73,12 +73,12 @@ internal sealed class ReplicaContext(
     /// </summary>
     public required TopicInfo LatestTopic { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    public TopicPartition Name => new(Topic.Name, Index);
+    internal TopicPartition Name => new(Topic.Name, Index);
 
     /// <summary>The label of this topic's metrics.</summary>
     public required KeyValuePair<string, object?> TopicTag { get; init; }
 
-    public ReplicaHooks Hooks { get; } = new();
+    internal ReplicaHooks Hooks { get; } = new();
 
     /// <summary>The records before the local log; null for an internal topic. Set before the first poll.</summary>
     public IArchivedLog? Archive { get; set; }
@@ -103,37 +103,37 @@ internal sealed class ReplicaContext(
     }
 
     /// <summary>Records before this offset count as committed only once they are fsynced, even with durability=memory. Loop only.</summary>
-    public Offset FsyncUntil { get; set; } = Offset.Zero;
+    internal Offset FsyncUntil { get; set; } = Offset.Zero;
 
     /// <summary>True if what was just appended must be flushed. Partition loop only.</summary>
-    public bool NeedsFlush => !core.CommitsBeforeFsync || core.Durable.Offset < FsyncUntil;
+    internal bool NeedsFlush => !core.CommitsBeforeFsync || core.Durable.Offset < FsyncUntil;
 
     /// <summary>The leader state published to other threads.</summary>
-    public ReplicaView View => Volatile.Read(ref _view);
+    internal ReplicaView View => Volatile.Read(ref _view);
 
     /// <summary>The latest published state in which another node was the leader.</summary>
-    public ReplicaView LastFollowed => Volatile.Read(ref _lastFollowed);
+    internal ReplicaView LastFollowed => Volatile.Read(ref _lastFollowed);
 
     /// <summary>See <see cref="PartitionReplica.CorrectedView"/>; written by the tick thread.</summary>
-    public ReplicaView? CorrectedView { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+    internal ReplicaView? CorrectedView { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    public ReplicaLifecycle Lifecycle
+    internal ReplicaLifecycle Lifecycle
     {
         get => _life;
         set => _life = value;
     }
 
     /// <summary>True while the replica is running and its log is not damaged.</summary>
-    public bool IsHealthy => Lifecycle == ReplicaLifecycle.Running && log.CloseReason is null;
+    internal bool IsHealthy => Lifecycle == ReplicaLifecycle.Running && log.CloseReason is null;
 
     /// <summary>True if the replica is stopping because its topic was deleted.</summary>
-    public bool IsTopicDeleted { get; set; }
+    internal bool IsTopicDeleted { get; set; }
 
     /// <summary>True once this leadership has served; its appends enter the producer table before they commit. Loop only.</summary>
-    public bool HasServed { get; set; }
+    internal bool HasServed { get; set; }
 
     /// <summary>True when this replica serves, or follows a reachable leader.</summary>
-    public bool HasLeader
+    internal bool HasLeader
     {
         get
         {
@@ -146,7 +146,7 @@ internal sealed class ReplicaContext(
     /// Publishes a new leader state. Peers learn from it what this node leads, so every change must be published (R28). An unchanged state
     /// wakes nothing, or each poll would trigger the next.
     /// </summary>
-    public void Publish(ReplicaView view)
+    internal void Publish(ReplicaView view)
     {
         if (view == _view)
         {
@@ -164,7 +164,7 @@ internal sealed class ReplicaContext(
     }
 
     /// <summary>Publishes the core's voter sets if an epoch marker has changed them.</summary>
-    public void PublishVoters()
+    internal void PublishVoters()
     {
         if (!ReferenceEquals(core.VoterConfig, _voterConfig))
         {
@@ -176,7 +176,7 @@ internal sealed class ReplicaContext(
     /// <summary>
     /// Sets whether the core commits records before their fsync, from the topic's durability and <see cref="FsyncUntil"/>.
     /// </summary>
-    public void ApplyDurability()
+    internal void ApplyDurability()
     {
         bool isMemory = Topic.Config.Durability == TopicDurability.Memory && !(HasServed && core.HighWatermark < FsyncUntil);
         if (isMemory != core.CommitsBeforeFsync)
@@ -186,7 +186,7 @@ internal sealed class ReplicaContext(
     }
 
     /// <summary>Includes the log in the next group commit.</summary>
-    public void RequestFlush() => env.Threads.Flushes.Request(log);
+    internal void RequestFlush() => env.Threads.Flushes.Request(log);
 
     /// <summary>Writes to the state store. A write that fails ends the process.</summary>
     public void WriteState(StateBatch batch, bool sync) => env.Logs.StoreState(batch, _stateName ??= $"state of partition {Name}", sync);
@@ -219,7 +219,7 @@ internal sealed class ReplicaContext(
     public BrokerError NotLeader(ReplicaView view) => PartitionErrors.NotLeader(Name, view, env.ClientAddressOf(view.Leader));
 
     /// <summary>The error for requests while the log is damaged. If another replica can take over, clients are sent on to it.</summary>
-    public BrokerError Quarantined()
+    internal BrokerError Quarantined()
     {
         if (Voters.All(voter => voter == Self.Id))
         {

@@ -4,7 +4,7 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>The services that all replicas of a broker share. Thread-safe; outlives the replicas.</summary>
-internal sealed record ReplicaEnvironment(
+public sealed record ReplicaEnvironment(
     LocalNode Self, LogEnvironment Logs, IBrokerThreads Threads, PeerRouter Peers, ClusterMetrics Metrics)
 {
     /// <summary>The HOST:PORT that a node advertises to clients, or null if not known yet.</summary>
@@ -14,10 +14,10 @@ internal sealed record ReplicaEnvironment(
     public required Func<long> MoveBytesPerSecond { get; init; }
 
     /// <summary>The throttles and copy slots shared by this node's reassignments.</summary>
-    public LearnerTraffic Learners { get; } = new();
+    internal LearnerTraffic Learners { get; } = new();
 
     /// <summary>Limits the size of fetch responses to replicas that are catching up.</summary>
-    public CatchUpShares CatchUps { get; } = new();
+    internal CatchUpShares CatchUps { get; } = new();
 
     public ProduceBudget Budget { get; } = new(Self.Settings.ProduceBytesMax);
 

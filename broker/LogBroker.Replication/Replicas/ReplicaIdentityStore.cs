@@ -8,7 +8,7 @@ namespace LogBroker.Replication;
 /// <param name="Directory">The directory id.</param>
 /// <param name="HasVotingRights">True when it has voting rights.</param>
 /// <param name="ReassignmentId">The id of the reassignment that created the replica, or of a later one that includes it (R37, R39).</param>
-internal readonly record struct ReplicaIdentity(
+public readonly record struct ReplicaIdentity(
     DirectoryId Directory, bool HasVotingRights, long ReassignmentId = VoterSets.NoReassignment);
 
 /// <summary>
@@ -23,7 +23,7 @@ internal readonly record struct ReplicaIdentity(
 /// Failure policy: a value of another version or length is treated as lost; the replica then has no voting rights.
 /// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
-internal static class ReplicaIdentityStore
+public static class ReplicaIdentityStore
 {
     private const int Version1Bytes = 1 + 16 + 1;
     private const int Version2Bytes = Version1Bytes + 8;

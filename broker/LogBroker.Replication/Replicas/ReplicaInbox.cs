@@ -8,7 +8,7 @@ namespace LogBroker.Replication;
 /// Input from other threads for one replica's Raft core: peer messages, persisted hard states, completed flushes, ticks and node events.
 /// Any thread enqueues and schedules the replica; its poll dequeues. Thread-safe.
 /// </summary>
-internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener, IHardStateListener
+public sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener, IHardStateListener
 {
     /// <summary>Maximum queued messages. Further ones are dropped; senders retry those that matter.</summary>
     private const int MessagesMax = 10_000;
@@ -23,7 +23,7 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener, IHa
     public PartitionId Partition => replica.Id;
 
     /// <summary>Queues a peer message, and takes ownership of its buffer.</summary>
-    public void Deliver(PeerIdentity from, PartitionMessage message)
+    internal void Deliver(PeerIdentity from, PartitionMessage message)
     {
         if (_messages.Count >= MessagesMax)
         {
@@ -66,13 +66,13 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener, IHa
     }
 
     /// <summary>A node certainly no longer leads the partition: it has stopped, restarted, left, or said so.</summary>
-    public void LeaderGone(NodeId node) => replica.Scheduler.Post(() => replica.Core.LeaderGone(node));
+    internal void LeaderGone(NodeId node) => replica.Scheduler.Post(() => replica.Core.LeaderGone(node));
 
     /// <summary>A node reports that it leads the partition.</summary>
-    public void OnLeaderClaim(NodeId leader, Epoch epoch) => replica.Scheduler.Post(() => replica.Core.OnLeaderClaim(leader, epoch));
+    internal void OnLeaderClaim(NodeId leader, Epoch epoch) => replica.Scheduler.Post(() => replica.Core.OnLeaderClaim(leader, epoch));
 
     /// <summary>A peer connection was re-established; messages in flight in either direction may be lost.</summary>
-    public void LinkUp(NodeId peer)
+    internal void LinkUp(NodeId peer)
     {
         NodeId leader = replica.View.Leader; // may be outside the voter sets known here, and may have learners
         if (!replica.Voters.Contains(peer) && leader != peer && leader != replica.Self.Id)
@@ -90,12 +90,12 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener, IHa
         });
     }
 
-    public bool TryTakeMessage(out InboundMessage inbound) => _messages.TryDequeue(out inbound);
+    internal bool TryTakeMessage(out InboundMessage inbound) => _messages.TryDequeue(out inbound);
 
-    public bool TryTakeWritten(out HardState state) => _written.TryDequeue(out state);
+    internal bool TryTakeWritten(out HardState state) => _written.TryDequeue(out state);
 
     /// <summary>How far the log was flushed since the last call, or null.</summary>
-    public FlushMark? TakeFlushed()
+    internal FlushMark? TakeFlushed()
     {
         lock (_flushedLock)
         {
@@ -106,7 +106,7 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener, IHa
     }
 
     /// <summary>The newest tick since the last call, or null.</summary>
-    public RaftTick? TakeTick()
+    internal RaftTick? TakeTick()
     {
         if (Interlocked.Exchange(ref _tickIsDue, 0) == 0)
         {

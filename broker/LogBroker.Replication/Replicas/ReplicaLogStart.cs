@@ -11,7 +11,7 @@ namespace LogBroker.Replication;
 /// <see cref="DeleteRecords"/> may be called on any thread; the rest runs on the partition's loop.
 /// Rule numbers refer to docs/internals/replication.md and docs/internals/transactions.md.
 /// </summary>
-internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers producers)
+public sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers producers)
 {
     /// <summary>Deletions that may wait for a flush and a majority; more are refused as busy.</summary>
     private const int DeletionsMax = 1_000;
@@ -34,7 +34,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     public int PendingDeletionCount => _deletions.Count;
 
     /// <summary>True while this replica still exposes committed records that other replicas have deleted.</summary>
-    public bool IsBehindOthers => replica.Core.LogStart < Offset.Min(HighestReportedStart, replica.Core.HighWatermark);
+    internal bool IsBehindOthers => replica.Core.LogStart < Offset.Min(HighestReportedStart, replica.Core.HighWatermark);
 
     /// <summary>Bounds the start that is adopted from other replicas; null for no bound. Set before the first poll.</summary>
     public Func<Offset>? AdoptedStartMax { get; set; }
@@ -77,10 +77,10 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     }
 
     /// <summary>Records the log start that a leader reported.</summary>
-    public void OnLeaderLogStart(Offset start) => _leadersStart = Offset.Max(_leadersStart, start);
+    internal void OnLeaderLogStart(Offset start) => _leadersStart = Offset.Max(_leadersStart, start);
 
     /// <summary>Advances the log start as far as requested and allowed. Returns true if it moved; the core then reports it.</summary>
-    public bool TryMove()
+    internal bool TryMove()
     {
         Offset start = replica.Core.LogStart;
         AdoptReportedStart(maySync: _isMaintenancePoll);
@@ -93,7 +93,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     /// Advances a follower's log start to its leader's, and a leader's to the highest among its voters, as far as the log is committed and
     /// locally durable.
     /// </summary>
-    public void AdoptReportedStart(bool maySync)
+    internal void AdoptReportedStart(bool maySync)
     {
         Offset reported = HighestReportedStart;
         if (reported <= replica.Core.LogStart || replica.Log.CloseReason is not null)
@@ -114,22 +114,22 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     }
 
     /// <summary>True if an offset is committed, locally durable, and covered by a stored producer snapshot. Starts that snapshot.</summary>
-    public bool MayAdvanceTo(Offset to) => replica.Core.LogStartFor(to).Offset >= to && producers.EnsureSnapshotCovers(to);
+    internal bool MayAdvanceTo(Offset to) => replica.Core.LogStartFor(to).Offset >= to && producers.EnsureSnapshotCovers(to);
 
     /// <summary>Advances the log start, unless <see cref="MayAdvanceTo"/> is false. Only in a poll on the maintenance loop.</summary>
-    public bool TryAdvance(Offset to) => TryAdvance(to, maySync: true);
+    internal bool TryAdvance(Offset to) => TryAdvance(to, maySync: true);
 
     /// <summary>
     /// Passes the log start, and the base offset of its batch, to the core. Compaction may merge that batch into a larger one.
     /// </summary>
-    public void SyncLogStart()
+    internal void SyncLogStart()
     {
         LogPosition start = replica.Log.Bounds.Start;
         replica.Core.LogStartAdvanced(start, ReplicaRecovery.MarkersOf(replica.Log)[0], replica.Log.BoundariesAround(start.Offset).Before);
     }
 
     /// <summary>Fails the pending deletions, because this replica is no longer the leader.</summary>
-    public void OnLeadershipLost()
+    internal void OnLeadershipLost()
     {
         var view = new ReplicaView(replica.Core.Leader, replica.Core.Epoch, false, "leadership was lost");
         foreach ((Offset before, _, TaskCompletionSource<Result<Offset>> done) in _deletions)
@@ -143,7 +143,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     }
 
     /// <summary>Fails the pending deletions, because the replica is stopping.</summary>
-    public void Stop()
+    internal void Stop()
     {
         foreach (PendingDeletion deletion in _deletions)
         {

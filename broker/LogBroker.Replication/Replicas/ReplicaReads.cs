@@ -8,7 +8,7 @@ namespace LogBroker.Replication;
 /// state that the log and the replica publish. <see cref="OnAppended"/>, <see cref="OnHighWatermark"/> and <see cref="Truncate"/> run on
 /// the partition's loop. Rules: docs/internals/replication.md and docs/internals/transactions.md.
 /// </summary>
-internal sealed class ReplicaReads(ReplicaContext replica)
+public sealed class ReplicaReads(ReplicaContext replica)
 {
     /// <summary>Groups of batches above the high watermark, in log order: where each ends, and its bytes.</summary>
     private readonly Queue<(Offset Next, int Bytes)> _uncommitted = new();
@@ -18,7 +18,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     private long _undeletedFrom = long.MaxValue;
 
     /// <summary>True once a consumer has read here while another node led. Any thread.</summary>
-    public bool HasServedAsFollower => _hasServedAsFollower;
+    internal bool HasServedAsFollower => _hasServedAsFollower;
 
     /// <summary>The fetches that are parked here.</summary>
     public FetchWaiters Waiters { get; } = new();
@@ -115,7 +115,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     }
 
     /// <summary>Publishes what a new leader knows of deletions, and wakes the fetches that wait for it. Partition loop only.</summary>
-    public void PublishDeletions()
+    internal void PublishDeletions()
     {
         long from = replica.Core.KnowsDeletions ? replica.Core.PeersLogStart.Value : long.MaxValue;
         if (Interlocked.Exchange(ref _undeletedFrom, from) > from)
@@ -125,10 +125,10 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     }
 
     /// <summary>Records bytes appended up to an offset.</summary>
-    public void OnAppended(Offset next, int bytes) => _uncommitted.Enqueue((next, bytes));
+    internal void OnAppended(Offset next, int bytes) => _uncommitted.Enqueue((next, bytes));
 
     /// <summary>Reports to parked fetches how many bytes the high watermark passed.</summary>
-    public void OnHighWatermark(Offset highWatermark)
+    internal void OnHighWatermark(Offset highWatermark)
     {
         long bytes = 0;
         while (_uncommitted.TryPeek(out (Offset Next, int Bytes) group) && group.Next <= highWatermark)
@@ -144,7 +144,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     }
 
     /// <summary>Forgets the batches that a truncation to this end removed.</summary>
-    public void Truncate(Offset end) => _uncommitted.Keep(g => g.Next <= end);
+    internal void Truncate(Offset end) => _uncommitted.Keep(g => g.Next <= end);
 
     /// <summary>R26: a new leader may have missed a deletion that a majority has stored.</summary>
     private bool MayBeDeleted(Offset offset, ReplicaView view) =>

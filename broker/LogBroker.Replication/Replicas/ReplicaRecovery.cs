@@ -6,14 +6,14 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>Starts a replica's Raft core from the recovered log and the state store (R20). Rules: docs/internals/replication.md.</summary>
-internal static class ReplicaRecovery
+public static class ReplicaRecovery
 {
     /// <summary>
     /// R40: a sole voter that lost its state store has no leader to restore its voting rights, so it durably restores them
     /// itself. The log alone does not prove that it is still the sole voter, because a partly copied log may end in an old epoch. So the
     /// rights are restored only if the metadata has no newer assignment.
     /// </summary>
-    public static ReplicaIdentity RestoreSoleVoterRights(
+    internal static ReplicaIdentity RestoreSoleVoterRights(
         ReplicaEnvironment env, PartitionLog log, ReplicaIdentity identity, IReadOnlyList<NodeId> voters, TopicInfo topic)
     {
         VoterSets voterSets = log.Epochs.LastVoters ?? VoterSets.Of(voters);
@@ -37,7 +37,7 @@ internal static class ReplicaRecovery
         return identity;
     }
 
-    public static RaftCore Start(
+    internal static RaftCore Start(
         ReplicaEnvironment env, PartitionLog log, ReplicaIdentity identity, IReadOnlyList<NodeId> voters, TopicInfo topic)
     {
         LogBounds bounds = log.Bounds;

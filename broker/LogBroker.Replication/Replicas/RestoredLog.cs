@@ -4,7 +4,7 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>Begins the local log of a restored partition after its archive (A20 in docs/internals/archive.md).</summary>
-internal static class RestoredLog
+public static class RestoredLog
 {
     /// <summary>
     /// Resets a log that was never written, before it takes part in Raft. Every initial voter does the same, so their positions agree.

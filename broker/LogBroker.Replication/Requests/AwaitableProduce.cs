@@ -1,7 +1,7 @@
 namespace LogBroker.Replication;
 
 /// <summary>The result of one batch that the broker itself produces, as a task.</summary>
-internal sealed class AwaitableProduce : IProduceCallback
+public sealed class AwaitableProduce : IProduceCallback
 {
     private readonly TaskCompletionSource<ProduceOutcome> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -26,7 +26,7 @@ public readonly struct BatchBuffer
     /// <summary>The bytes of the batch.</summary>
     public Span<byte> Span => _array.AsSpan(_start, Length);
 
-    internal Memory<byte> Memory => _array.AsMemory(_start, Length);
+    public Memory<byte> Memory => _array.AsMemory(_start, Length);
 
     /// <summary>Rents an uninitialized buffer of the given length, at most 128 MiB.</summary>
     public static BatchBuffer Rent(int length) => new(PinnedBufferPool.Shared.Rent(length), 0, length, null);

@@ -42,7 +42,7 @@ public sealed record FetchCommand(IReadOnlyList<FetchItem> Items, int BytesMin, 
     public bool VerifiesWhileSending { get; init; }
 
     /// <summary>True if the caller uses only the sizes of the slices, so that no checksum is needed.</summary>
-    internal bool OnlyMeasures { get; init; }
+    public bool OnlyMeasures { get; init; }
 
     /// <summary>The item that is served first, so that the same ones are not always starved when the response is full.</summary>
     public int FirstItem { get; init; }
@@ -72,10 +72,10 @@ public readonly record struct FetchedItem(
     public bool IsDownloading => Download is not null;
 
     /// <summary>Set if the slice is empty because the archive is being read. Completes when the fetch should be repeated.</summary>
-    internal Task? Download { get; init; }
+    public Task? Download { get; init; }
 
     /// <summary>True if the error ends when a new leader has learned what is deleted. That wakes the fetch, so it may wait.</summary>
-    internal bool AwaitsLeader { get; init; }
+    public bool AwaitsLeader { get; init; }
 }
 
 /// <summary>A fetch response, in request order. Dispose it when its bytes were written.</summary>

@@ -5,7 +5,7 @@ namespace LogBroker.Replication;
 /// fails, at its deadline, or on cancellation. It never polls: high watermark advances wake it, and the timer is only for the deadline.
 /// Thread-safe.
 /// </summary>
-internal sealed class FetchWaiter : IDisposable
+public sealed class FetchWaiter : IDisposable
 {
     private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ITimer _deadline;
@@ -35,7 +35,7 @@ internal sealed class FetchWaiter : IDisposable
     }
 
     /// <summary>Counts bytes that became visible in one of its partitions.</summary>
-    public void Arrived(long bytes)
+    internal void Arrived(long bytes)
     {
         if (Interlocked.Add(ref _missingBytes, -bytes) <= 0)
         {
@@ -60,7 +60,7 @@ internal sealed class FetchWaiter : IDisposable
 }
 
 /// <summary>The parked fetches of one partition. Thread-safe.</summary>
-internal sealed class FetchWaiters
+public sealed class FetchWaiters
 {
     private readonly Lock _lock = new();
     private readonly List<FetchWaiter> _parked = [];
@@ -75,7 +75,7 @@ internal sealed class FetchWaiters
     public long Changes => Volatile.Read(ref _changes);
 
     /// <summary>Counts a change that need not wake a fetch.</summary>
-    public void OnChanged() => Interlocked.Increment(ref _changes);
+    internal void OnChanged() => Interlocked.Increment(ref _changes);
 
     public void Add(FetchWaiter waiter)
     {
@@ -104,7 +104,7 @@ internal sealed class FetchWaiters
     }
 
     /// <summary>Counts bytes that the high watermark has passed.</summary>
-    public void Arrived(long bytes)
+    internal void Arrived(long bytes)
     {
         OnChanged(); // a full fence: a fetch that parks now either is found, or reads the new bytes
         Volatile.Read(ref _first)?.Arrived(bytes);

@@ -23,7 +23,7 @@ public sealed class IdlePartitions
     private long _clearedMs;
 
     /// <summary>Starts a fetch: forgets the partitions that it requests in another way than the last one did.</summary>
-    internal void Begin(FetchCommand command)
+    public void Begin(FetchCommand command)
     {
         int count = command.Items.Count;
         if (count != _marks.Length || _mode != (command.AllowsFollower, command.ReadsUncommitted))
@@ -46,7 +46,7 @@ public sealed class IdlePartitions
     }
 
     /// <summary>Forgets everything if it is too old, or if <paramref name="topics"/> is another snapshot of the hosted topics.</summary>
-    internal void Expire(object topics, long nowMs)
+    public void Expire(object topics, long nowMs)
     {
         if (!ReferenceEquals(topics, _topics) || nowMs - _clearedMs >= AgeMsMax)
         {
@@ -56,12 +56,12 @@ public sealed class IdlePartitions
         }
     }
 
-    internal void Clear() => Array.Clear(_marks);
+    public void Clear() => Array.Clear(_marks);
 
     /// <summary>True if a read of the item would return <see cref="ResultOf"/> again.</summary>
-    internal bool IsIdle(int index) => _marks[index].Waiters is { } waiters && waiters.Changes == _marks[index].Changes;
+    public bool IsIdle(int index) => _marks[index].Waiters is { } waiters && waiters.Changes == _marks[index].Changes;
 
-    internal bool AreAllIdle()
+    public bool AreAllIdle()
     {
         for (int i = 0; i < _marks.Length; i++)
         {
@@ -75,17 +75,17 @@ public sealed class IdlePartitions
     }
 
     /// <summary>The last result of an idle item. Its slice is empty, so disposing it again does nothing.</summary>
-    internal ref readonly FetchedItem ResultOf(int index) => ref _results[index];
+    public ref readonly FetchedItem ResultOf(int index) => ref _results[index];
 
     /// <summary>The parked fetches of an idle item's replica.</summary>
-    internal FetchWaiters WaitersOf(int index) => _marks[index].Waiters!;
+    public FetchWaiters WaitersOf(int index) => _marks[index].Waiters!;
 
     /// <summary>Remembers the result of a read, if it found the consumer at the end of the partition.</summary>
     /// <param name="index">The item's index in the fetch.</param>
     /// <param name="result">The result.</param>
     /// <param name="waiters">The parked fetches of the replica.</param>
     /// <param name="changesBefore">Their <see cref="FetchWaiters.Changes"/> before the read.</param>
-    internal void OnRead(int index, in FetchedItem result, FetchWaiters waiters, long changesBefore)
+    public void OnRead(int index, in FetchedItem result, FetchWaiters waiters, long changesBefore)
     {
         Offset requested = _requests[index].Offset;
         if (result.Error is not null || result.IsArchived || result.End != requested)

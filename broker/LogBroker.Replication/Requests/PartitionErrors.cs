@@ -5,7 +5,7 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>Errors of the produce and fetch paths that name a partition. Rules: docs/internals/replication.md.</summary>
-internal static class PartitionErrors
+public static class PartitionErrors
 {
     public static BrokerError NotLeader(TopicPartition partition, ReplicaView view) => Named(
         partition, ErrorCode.NotLeader, $"partition {partition} has no leader on this node: {view.Detail}");
@@ -38,7 +38,7 @@ internal static class PartitionErrors
         ("byte", ((reason as LogDamage)?.Position ?? 0).ToString(CultureInfo.InvariantCulture)));
 
     /// <summary>Uses the code NotLeader, so that a client waits for the next leader, and continues there.</summary>
-    public static BrokerError QuarantinedWithPeers(TopicPartition partition, CloseReason reason, ReplicaView view, string? address) =>
+    internal static BrokerError QuarantinedWithPeers(TopicPartition partition, CloseReason reason, ReplicaView view, string? address) =>
         NotLeader(partition, view with { Detail = $"its replica is quarantined: {reason}" }, address);
 
     public static BrokerError Unknown(TopicPartition partition, bool isTopicKnown) => Named(
@@ -73,13 +73,13 @@ internal static class PartitionErrors
     /// <summary>
     /// Uses the code Busy, because the SDK retries that code, and Kafka's clients get it as NOT_ENOUGH_REPLICAS.
     /// </summary>
-    public static BrokerError NotEnoughReplicas(TopicPartition partition, int inSyncMin) => Named(
+    internal static BrokerError NotEnoughReplicas(TopicPartition partition, int inSyncMin) => Named(
         partition,
         ErrorCode.Busy,
         $"too few replicas of partition {partition} are available for min.insync.replicas={inSyncMin}; nothing was written: "
             + "start the missing nodes, or lower that setting of the topic");
 
-    public static BrokerError TooManyDeletions(TopicPartition partition, int waitingMax) => Named(
+    internal static BrokerError TooManyDeletions(TopicPartition partition, int waitingMax) => Named(
         partition, ErrorCode.Busy, $"{waitingMax} record deletions are already pending on partition {partition}; nothing was deleted");
 
     public static BrokerError DeletionOutcomeUnknown(TopicPartition partition, Offset before, string why) => Named(
@@ -87,7 +87,7 @@ internal static class PartitionErrors
         ErrorCode.OutcomeUnknown,
         $"the log start of partition {partition} was moved to {before} here, and {why}");
 
-    public static BrokerError DeletionTimedOut(TopicPartition partition, Offset before) => Named(
+    internal static BrokerError DeletionTimedOut(TopicPartition partition, Offset before) => Named(
         partition,
         ErrorCode.Timeout,
         $"timed out waiting for the disk to delete the records of {partition} before offset {before}; nothing was deleted, try again");
@@ -104,7 +104,7 @@ internal static class PartitionErrors
     public static BrokerError ShuttingDown(TopicPartition partition) => Named(
         partition, ErrorCode.ShuttingDown, "the node is stopping; nothing was written");
 
-    public static BrokerError TimedOut(TopicPartition partition) => Named(
+    internal static BrokerError TimedOut(TopicPartition partition) => Named(
         partition, ErrorCode.Timeout, $"the batch waited in the queue of partition {partition} until its timeout; nothing was written");
 
     public static BrokerError CompactedOnly(TopicPartition partition) => Named(
@@ -112,10 +112,10 @@ internal static class PartitionErrors
         $"records of partition {partition} cannot be deleted by offset: its cleanup.policy is compact; "
         + "send tombstones, or set compact,delete");
 
-    public static BrokerError OutcomeUnknown(TopicPartition partition, string why) => Named(
+    internal static BrokerError OutcomeUnknown(TopicPartition partition, string why) => Named(
         partition, ErrorCode.OutcomeUnknown, $"the batch was appended to partition {partition} but {why}: it may or may not survive");
 
-    public static BrokerError OffsetMismatch(TopicPartition partition, long expected, Offset actual) => With(
+    internal static BrokerError OffsetMismatch(TopicPartition partition, long expected, Offset actual) => With(
         Named(
             partition,
             ErrorCode.OffsetMismatch,
@@ -124,7 +124,7 @@ internal static class PartitionErrors
         ("actual", actual.ToString()));
 
     /// <summary>Returns null if the caller's epoch is current, or one that this leader has served without interruption (R33).</summary>
-    public static BrokerError? CheckEpoch(TopicPartition partition, Epoch requested, ReplicaView view)
+    internal static BrokerError? CheckEpoch(TopicPartition partition, Epoch requested, ReplicaView view)
     {
         Epoch current = view.Epoch;
         if (requested == Epoch.None || requested == current || (view.Serves && requested >= view.ServesSince && requested < current))
@@ -139,7 +139,7 @@ internal static class PartitionErrors
         return With(error, ("leaderEpoch", current.ToString()), ("requestEpoch", requested.ToString()));
     }
 
-    public static BrokerError OffsetNotAvailable(TopicPartition partition) => Named(
+    internal static BrokerError OffsetNotAvailable(TopicPartition partition) => Named(
         partition, ErrorCode.OffsetNotAvailable, $"the leader of partition {partition} does not know its high watermark yet");
 
     public static BrokerError OutOfRange(TopicPartition partition, long offset, Offset logStart, Offset highWatermark)
@@ -154,7 +154,7 @@ internal static class PartitionErrors
             ("highWatermark", highWatermark.ToString()));
     }
 
-    public static BrokerError LostTail(TopicPartition partition, Offset offset, Offset end) => With(
+    internal static BrokerError LostTail(TopicPartition partition, Offset offset, Offset end) => With(
         Named(
             partition,
             ErrorCode.OffsetOutOfRange,

@@ -71,13 +71,13 @@ public readonly record struct ProduceCommand(
     public bool MayStartAtAnySequence { get; init; }
 
     /// <summary>True if the node has caught up with the controller's metadata since the batch arrived.</summary>
-    internal bool IsAfterCatchUp { get; init; }
+    public bool IsAfterCatchUp { get; init; }
 
     /// <summary>Checks the records against the topic's schemas; null if it enforces none.</summary>
-    internal IRecordCheck? RecordCheck { get; init; }
+    public IRecordCheck? RecordCheck { get; init; }
 
     /// <summary>Takes over a batch that <see cref="RecordCheck"/> refuses; null if the refusal is final.</summary>
-    internal Func<ProduceCommand, BatchBuffer, IProduceCallback, ValueTask>? CheckAgain { get; init; }
+    public Func<ProduceCommand, BatchBuffer, IProduceCallback, ValueTask>? CheckAgain { get; init; }
 }
 
 /// <summary>The parameters of an import into a mirror topic.</summary>
@@ -86,7 +86,7 @@ public readonly record struct ProduceCommand(
 public sealed record ImportedRange(string Source, Offset End)
 {
     /// <summary>True if the broker itself loads a restored topic from its backup. The source is then ignored.</summary>
-    internal bool IsRestore { get; init; }
+    public bool IsRestore { get; init; }
 }
 
 /// <summary>The sender of transactional batches or offsets.</summary>

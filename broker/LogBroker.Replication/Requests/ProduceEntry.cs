@@ -4,19 +4,19 @@ namespace LogBroker.Replication;
 
 /// <summary>A batch, or a rejection that keeps its place in the order, queued for the partition's loop.</summary>
 /// <remarks>Rule numbers refer to docs/internals/replication.md.</remarks>
-internal struct ProduceEntry
+public struct ProduceEntry
 {
-    public IProduceCallback Callback;
-    public ulong CorrelationId;
-    public RequiredAcks Acks;
-    public Epoch LeaderEpoch;
-    public long DeadlineMs;
+    internal IProduceCallback Callback;
+    internal ulong CorrelationId;
+    internal RequiredAcks Acks;
+    internal Epoch LeaderEpoch;
+    internal long DeadlineMs;
 
     /// <summary>Why it was refused on arrival, or null.</summary>
-    public BrokerError? Error;
+    internal BrokerError? Error;
 
     /// <summary>True if the batch is well-formed but was rejected because of some of its records.</summary>
-    public readonly bool IsRefusedForRecords => Error is not null && RefusedRecords.AreNamedBy(Error);
+    internal readonly bool IsRefusedForRecords => Error is not null && RefusedRecords.AreNamedBy(Error);
 
     /// <summary>The batch; empty for a refusal.</summary>
     public BatchBuffer Buffer;
@@ -24,19 +24,19 @@ internal struct ProduceEntry
     public int RecordsCount;
 
     /// <summary>The offset it must get, or null.</summary>
-    public long? ExpectedOffset;
+    internal long? ExpectedOffset;
 
     /// <summary>The version that the key of its only record must have, or null.</summary>
     public long? ExpectedKeyVersion;
 
     /// <summary>The batch's producer fields; the id is none if it has no producer.</summary>
-    public ProducerBatch Producer;
+    internal ProducerBatch Producer;
 
     /// <summary>True if a Kafka client sent it, whose producer may have started at any sequence.</summary>
-    public bool IsFromKafkaClient;
+    internal bool IsFromKafkaClient;
 
     /// <summary>See <see cref="ProduceCommand.MayStartAtAnySequence"/>.</summary>
-    public bool MayStartAtAnySequence;
+    internal bool MayStartAtAnySequence;
 
     /// <summary>Null unless the batch is transactional.</summary>
     public TransactionalSender? Transactional;
@@ -45,34 +45,34 @@ internal struct ProduceEntry
     public ImportedRange? Import;
 
     /// <summary>See <see cref="PendingAck.Relay"/>.</summary>
-    public IAckRelay? Relay;
+    internal IAckRelay? Relay;
 }
 
 /// <summary>A pending acknowledgement: the condition it waits for and the result to send.</summary>
-internal struct PendingAck
+public struct PendingAck
 {
-    public IProduceCallback Callback;
-    public ulong CorrelationId;
-    public RequiredAcks Acks;
-    public long DeadlineMs;
-    public BrokerError? Error;
+    internal IProduceCallback Callback;
+    internal ulong CorrelationId;
+    internal RequiredAcks Acks;
+    internal long DeadlineMs;
+    internal BrokerError? Error;
     public Offset BaseOffset;
-    public Offset NextOffset;
-    public Epoch LeaderEpoch;
+    internal Offset NextOffset;
+    internal Epoch LeaderEpoch;
     public long AppendTimeMs;
-    public bool IsDuplicate;
+    internal bool IsDuplicate;
 
     /// <summary>The producer fields of an appended batch of a Kafka client; null for all others.</summary>
-    public ProducerBatch? KafkaProducer;
+    internal ProducerBatch? KafkaProducer;
 
     /// <summary>The log end, including earlier batches of the group, on which the rejection was based; zero if irrelevant.</summary>
-    public Offset ValidatedAt;
+    internal Offset ValidatedAt;
 
     /// <summary>The leadership check that must succeed before the error is sent (R22); 0 if none is needed.</summary>
-    public long LeadershipCheck;
+    internal long LeadershipCheck;
 
     /// <summary>Gets the result instead of the callback, or null.</summary>
-    public IAckRelay? Relay;
+    internal IAckRelay? Relay;
 }
 
 /// <summary>Passes results on to their callbacks, possibly later. Called by the partition's loop.</summary>

@@ -34,7 +34,7 @@ public readonly record struct ProducerBatch(ProducerId Id, short Epoch, int Base
     internal ProducerBatch BySequenceOnly() => this with { Bytes = 0, Crc = null };
 
     /// <summary>Reads the producer fields from an unvalidated header; none if the header is incomplete.</summary>
-    internal static ProducerBatch OfHeader(ReadOnlySpan<byte> batch)
+    public static ProducerBatch OfHeader(ReadOnlySpan<byte> batch)
     {
         if (batch.Length < BatchHeader.Bytes)
         {

@@ -8,7 +8,7 @@ namespace LogBroker.Replication;
 /// <param name="Epoch">The epoch it leads.</param>
 /// <param name="Serves">True when this replica leads and accepts appends and reads.</param>
 /// <param name="Detail">Why it does not serve, in one sentence; "" when it does.</param>
-internal sealed record ReplicaView(NodeId Leader, Epoch Epoch, bool Serves, string Detail)
+public sealed record ReplicaView(NodeId Leader, Epoch Epoch, bool Serves, string Detail)
 {
     public static ReplicaView Starting { get; } = new(NodeId.None, Epoch.None, false, "the partition is starting");
 

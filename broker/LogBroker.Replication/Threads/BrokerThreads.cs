@@ -4,7 +4,7 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>Runs partitions and group commits, either on threads or stepped by the caller.</summary>
-internal interface IBrokerThreads
+public interface IBrokerThreads
 {
     /// <summary>Number of logs opened in parallel at startup.</summary>
     int ParallelOpens { get; }
@@ -54,7 +54,7 @@ internal interface IBrokerThreads
 }
 
 /// <summary>The threads of a real broker: up to three loops per core, those of the flush lanes, and some for cold reads.</summary>
-internal sealed class BrokerThreads : IBrokerThreads
+public sealed class BrokerThreads : IBrokerThreads
 {
     private readonly LoopGroup[] _groups;
     private readonly InlinePolls _inlinePolls;
@@ -155,7 +155,7 @@ internal sealed class BrokerThreads : IBrokerThreads
 /// Uses no threads: a waiting caller polls partitions in scheduling order, and runs a group commit when all are idle.
 /// The same calls give the same order of disk operations. Not thread-safe.
 /// </summary>
-internal sealed class PumpedThreads(LogEnvironment env, bool isClusterNode) : IBrokerThreads, IPartitionScheduler, IWorker
+public sealed class PumpedThreads(LogEnvironment env, bool isClusterNode) : IBrokerThreads, IPartitionScheduler, IWorker
 {
     private const int JoinMsMax = 30_000;
 
@@ -165,7 +165,7 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isClusterNode) : IB
     public int ParallelOpens => 1;
 
     /// <summary>True when an external driver takes the steps, in any order. Waits are then asynchronous, as with real threads.</summary>
-    public bool IsSteppedExternally { get; set; } = isClusterNode;
+    internal bool IsSteppedExternally { get; set; } = isClusterNode;
 
     public FlushQueue Flushes { get; } = new(env, withThread: false);
 
@@ -250,9 +250,9 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isClusterNode) : IB
     }
 
     /// <summary>Runs one step, preferring scheduled polls; false when idle.</summary>
-    public bool Step() => PollOne() || StartOne() || WriteHardStates() || Flush();
+    internal bool Step() => PollOne() || StartOne() || WriteHardStates() || Flush();
 
-    public bool PollOne()
+    internal bool PollOne()
     {
         if (!_scheduled.TryDequeue(out ReplicaScheduler? replica))
         {
@@ -265,7 +265,7 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isClusterNode) : IB
     }
 
     /// <summary>Starts the oldest queued work; false if there is none.</summary>
-    public bool StartOne()
+    internal bool StartOne()
     {
         if (!_work.TryDequeue(out Func<Task>? work))
         {
@@ -276,10 +276,10 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isClusterNode) : IB
         return true;
     }
 
-    public bool WriteHardStates() => HardStates.RunCommit() > 0;
+    internal bool WriteHardStates() => HardStates.RunCommit() > 0;
 
     /// <summary>Runs both flush lanes; false if no log became durable.</summary>
-    public bool Flush() => Flushes.RunFlush() > 0;
+    internal bool Flush() => Flushes.RunFlush() > 0;
 
     private async Task RunOrFail(Func<Task> work)
     {

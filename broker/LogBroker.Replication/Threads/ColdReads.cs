@@ -4,7 +4,7 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>Threads for reads that block on the disk, to keep them off the request threads. Started lazily. Thread-safe.</summary>
-internal sealed class ColdReads(string name = "cold-reads") : IDisposable
+public sealed class ColdReads(string name = "cold-reads") : IDisposable
 {
     private const int Threads = 4;
 

@@ -11,7 +11,7 @@ namespace LogBroker.Replication;
 /// Ownership: requests may come from any thread. Commits run on a dedicated thread or, without one, in <see cref="RunCommit"/>'s caller.
 /// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
-internal sealed class HardStateQueue : IWorker, IDisposable
+public sealed class HardStateQueue : IWorker, IDisposable
 {
     private readonly LogEnvironment _env;
     private readonly Lock _gate = new();
@@ -27,7 +27,7 @@ internal sealed class HardStateQueue : IWorker, IDisposable
     private long _written;
     private long _commits;
 
-    public HardStateQueue(LogEnvironment env, bool withThread)
+    internal HardStateQueue(LogEnvironment env, bool withThread)
     {
         _env = env;
         if (withThread)
@@ -54,7 +54,7 @@ internal sealed class HardStateQueue : IWorker, IDisposable
     public long StepsDone => Volatile.Read(ref _commits);
 
     /// <summary>Queues a hard state for writing; the replica is notified once it is durable.</summary>
-    public void Request(IHardStateListener replica, HardState state)
+    internal void Request(IHardStateListener replica, HardState state)
     {
         lock (_gate)
         {
@@ -68,13 +68,13 @@ internal sealed class HardStateQueue : IWorker, IDisposable
     }
 
     /// <summary>Queues a value for writing; <paramref name="written"/> is called on the writing thread once it is durable.</summary>
-    public void Request(byte[] key, byte[] value, Action written) => Add(key, value, written);
+    internal void Request(byte[] key, byte[] value, Action written) => Add(key, value, written);
 
     /// <summary>Calls back once everything written to the state store before this call is durable.</summary>
-    public void RequestSync(Action written) => Add(null, [], written);
+    internal void RequestSync(Action written) => Add(null, [], written);
 
     /// <summary>Calls back once no hard state of a replica waits to be written: usually at once.</summary>
-    public void AfterWritten(IHardStateListener replica, Action written)
+    internal void AfterWritten(IHardStateListener replica, Action written)
     {
         bool isWaiting;
         lock (_gate)
@@ -106,7 +106,7 @@ internal sealed class HardStateQueue : IWorker, IDisposable
     }
 
     /// <summary>Writes all queued states and values, and returns their number.</summary>
-    public int RunCommit()
+    internal int RunCommit()
     {
         lock (_gate)
         {

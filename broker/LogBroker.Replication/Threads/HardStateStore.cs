@@ -13,7 +13,7 @@ namespace LogBroker.Replication;
 /// </code>
 /// Failure policy: a value with another version or length is treated as missing, as if the state store had been lost.
 /// </summary>
-internal static class HardStateStore
+public static class HardStateStore
 {
     private const byte Version = 1;
     private const int HardStateBytes = 1 + 4 + 4 + 16;
@@ -21,7 +21,7 @@ internal static class HardStateStore
     public static HardState? Load(IStateStore store, PartitionId partition) =>
         Read(store.Get(StateKey.Of(partition, StateKind.HardState)));
 
-    public static HardState? Read(byte[]? value)
+    internal static HardState? Read(byte[]? value)
     {
         if (value is not { Length: HardStateBytes } || value[0] != Version)
         {
@@ -38,7 +38,7 @@ internal static class HardStateStore
     public static void Put(StateBatch batch, PartitionId partition, HardState state) =>
         batch.Put(StateKey.Of(partition, StateKind.HardState), ValueOf(state));
 
-    public static byte[] ValueOf(HardState state)
+    internal static byte[] ValueOf(HardState state)
     {
         var value = new byte[HardStateBytes];
         value[0] = Version;

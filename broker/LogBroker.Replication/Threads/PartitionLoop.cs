@@ -4,7 +4,7 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>Schedules polls of partitions. A poll does all of a replica's pending work. Thread-safe.</summary>
-internal interface IPartitionScheduler
+public interface IPartitionScheduler
 {
     /// <summary>Schedules a call of <see cref="ReplicaScheduler.PollScheduled"/>, after those scheduled earlier.</summary>
     void Schedule(ReplicaScheduler replica);

@@ -8,7 +8,7 @@ namespace LogBroker.Replication;
 /// </summary>
 /// <param name="scheduler">The partition's loop.</param>
 /// <param name="work">Does all pending work, <see cref="RunPosted"/> included.</param>
-internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action work)
+public sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action work)
 {
     private readonly LockedQueue<Action> _posted = new();
     private readonly object _gate = new();
@@ -23,9 +23,9 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
     private bool _hasFailed;
 
     /// <summary>True if many bytes were waiting when the last ones arrived.</summary>
-    public bool IsBulk { get; private set; }
+    internal bool IsBulk { get; private set; }
 
-    public bool HasPosted => _posted.Count > 0;
+    internal bool HasPosted => _posted.Count > 0;
 
     private bool IsClosed
     {
@@ -39,7 +39,7 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
     }
 
     /// <summary>Reports the bytes that wait to be appended, before their poll is scheduled.</summary>
-    public void OnBytesWaiting(long bytes)
+    internal void OnBytesWaiting(long bytes)
     {
         bool isBulk = bytes > ClusterSettings.SmallEntriesBytesMax;
         if (isBulk)
@@ -50,10 +50,10 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
         IsBulk = isBulk;
     }
 
-    public void Schedule() => scheduler.Schedule(this);
+    internal void Schedule() => scheduler.Schedule(this);
 
     /// <summary>Schedules a poll for submitted work, which is completed even if the loop is gone.</summary>
-    public void ScheduleSubmitted()
+    internal void ScheduleSubmitted()
     {
         Schedule();
         if (IsClosed)
@@ -63,7 +63,7 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
     }
 
     /// <summary>Runs an action in the next poll.</summary>
-    public void Post(Action action)
+    internal void Post(Action action)
     {
         _posted.Enqueue(action);
         ScheduleSubmitted();
@@ -73,10 +73,10 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
     /// Runs an action in a poll that may wait for the disk without delaying other replicas. Actions that are posted later may overtake it,
     /// and it is dropped when the loops stop.
     /// </summary>
-    public void PostMaintenance(Action action) => scheduler.PostMaintenance(this, action);
+    internal void PostMaintenance(Action action) => scheduler.PostMaintenance(this, action);
 
     /// <summary>Runs the actions posted so far; later ones wait, or a stream of them would starve appends. Call only from a poll.</summary>
-    public void RunPosted()
+    internal void RunPosted()
     {
         for (int left = _posted.Count; left > 0 && _posted.TryDequeue(out Action? action); left--)
         {
@@ -88,7 +88,7 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
     /// Registers a one-time callback for the end of the current or next poll, replacing any pending one. The caller either sees what a poll
     /// has published, or is called back for that poll.
     /// </summary>
-    public void AfterNextPoll(Action polled)
+    internal void AfterNextPoll(Action polled)
     {
         lock (_gate)
         {
@@ -97,7 +97,7 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
     }
 
     /// <summary>For the scheduler: returns false if the replica is already scheduled.</summary>
-    public bool TryMarkScheduled()
+    internal bool TryMarkScheduled()
     {
         lock (_gate)
         {
@@ -108,7 +108,7 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
     }
 
     /// <summary>For the scheduler: polls a replica that it has taken from its queue.</summary>
-    public void PollScheduled()
+    internal void PollScheduled()
     {
         lock (_gate)
         {
@@ -139,7 +139,7 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
     }
 
     /// <summary>For the replica's maintenance loop: waits for the running poll, and runs the next one itself, with an action.</summary>
-    public void PollWith(Action action)
+    internal void PollWith(Action action)
     {
         lock (_gate)
         {
@@ -169,7 +169,7 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
     }
 
     /// <summary>Marks the replica as closed: from now on, a thread that submits work polls it.</summary>
-    public void Close()
+    internal void Close()
     {
         lock (_gate)
         {

@@ -4,7 +4,7 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>The topic that holds the metadata log.</summary>
-internal static class MetadataPartition
+public static class MetadataPartition
 {
     /// <summary>Name of the topic.</summary>
     public const string TopicName = "__cluster_metadata";

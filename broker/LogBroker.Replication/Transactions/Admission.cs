@@ -7,7 +7,7 @@ namespace LogBroker.Replication;
 /// before the coordinator has committed the record that adds it. Acknowledgements then wait for that commit, so that every later
 /// coordinator knows of an acknowledged write (T10). Used only from the partition's loop. Rules: docs/internals/transactions.md.
 /// </summary>
-internal sealed class Admission(AdmissionRequest request, TransactionName name) : IAckRelay
+public sealed class Admission(AdmissionRequest request, TransactionName name) : IAckRelay
 {
     private List<Action<BrokerError?>>? _waiting;
     private BrokerError? _error;
@@ -16,7 +16,7 @@ internal sealed class Admission(AdmissionRequest request, TransactionName name) 
 
     public TransactionName Name => name;
 
-    public bool IsEnlisted { get; private set; }
+    internal bool IsEnlisted { get; private set; }
 
     /// <summary>Calls back with null once the partition is enlisted, or with an error if that is never confirmed.</summary>
     public void AfterEnlisted(Action<BrokerError?> then)
@@ -38,14 +38,14 @@ internal sealed class Admission(AdmissionRequest request, TransactionName name) 
             correlationId, error is null || result.Error is not null ? result : result with { Error = error, BaseOffset = Offset.None }));
     }
 
-    public void Enlist()
+    internal void Enlist()
     {
         IsEnlisted = true;
         Release();
     }
 
     /// <summary>Fails the results that wait, unless the partition was enlisted.</summary>
-    public void Revoke()
+    internal void Revoke()
     {
         _error = IsEnlisted ? null : TransactionErrors.NotEnlisted(request.Producer);
         Release();

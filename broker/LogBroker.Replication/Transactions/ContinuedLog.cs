@@ -8,7 +8,7 @@ namespace LogBroker.Replication;
 /// It changes the log before any replica runs on it, so every later leader has the result. Each step is safe to repeat after a crash.
 /// Stateless. Throws the disk's failures.
 /// </summary>
-internal sealed class ContinuedLog(LocalNode self, LogEnvironment logs)
+public sealed class ContinuedLog(LocalNode self, LogEnvironment logs)
 {
     /// <summary>
     /// The transactions without a marker in a range of a log, oldest first. The log may be open or damaged, and is read only after its

@@ -9,7 +9,7 @@ public readonly record struct TransactionalWrite(ProducerId Producer, short Epoc
 /// <param name="Write">The write.</param>
 /// <param name="Bytes">The memory that it holds.</param>
 /// <param name="Resume">Called with an error, or with null to make the owner check the write again.</param>
-internal readonly record struct HeldWrite(TransactionalWrite Write, int Bytes, Action<BrokerError?> Resume);
+public readonly record struct HeldWrite(TransactionalWrite Write, int Bytes, Action<BrokerError?> Resume);
 
 /// <summary>What a <see cref="TransactionGate"/> knows of one producer, including writes that are not committed yet.</summary>
 internal sealed class GateProducer(ProducerId id)

@@ -8,7 +8,7 @@ namespace LogBroker.Replication;
 /// <see cref="TransactionGate"/> decides which batches and markers are appended. Used only from the partition's loop.
 /// Rule numbers refer to docs/internals/transactions.md.
 /// </summary>
-internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppendGate, ITransactionParticipant
+public sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppendGate, ITransactionParticipant
 {
     private readonly PartitionReplica _replica;
     private readonly TransactionParticipants _participants;
@@ -20,7 +20,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
     private Offset _gateFrom = Offset.Zero; // a gate needs an index that covers all that was appended before it
     private bool _isStoreDue;
 
-    public PartitionTransactions(PartitionReplica replica, TransactionParticipants participants)
+    internal PartitionTransactions(PartitionReplica replica, TransactionParticipants participants)
     {
         _replica = replica;
         _participants = participants;
@@ -37,7 +37,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
     public IReadOnlyCollection<OpenTransaction> Open => _index.Index.Open;
 
     /// <summary>The monotonic time at which the timers must next be checked. Any thread.</summary>
-    public long WakeAtMs => Math.Min(_gate?.WakeAtMs ?? long.MaxValue, _fences?.WakeAtMs ?? long.MaxValue);
+    internal long WakeAtMs => Math.Min(_gate?.WakeAtMs ?? long.MaxValue, _fences?.WakeAtMs ?? long.MaxValue);
 
     private IStateStore State => _replica.Context.Env.Logs.State;
 

@@ -14,7 +14,7 @@ namespace LogBroker.Replication;
 /// Version 1 of T goes with A keys, and version 2, from the first full block on, with B keys. A release that knows no version 2 rebuilds
 /// the index from the log and writes version 1, after which the blocks are stale. Not thread-safe.
 /// </summary>
-internal sealed class StoredTransactionIndex(IStateStore state, PartitionId partition)
+public sealed class StoredTransactionIndex(IStateStore state, PartitionId partition)
 {
     private const byte Version = 1;
     private const byte BlocksVersion = 2;
@@ -29,10 +29,11 @@ internal sealed class StoredTransactionIndex(IStateStore state, PartitionId part
     private AbortedTransactions _source;
 
     /// <summary>Adds the index of a log that has no transactions before an offset.</summary>
-    public static void PutEmpty(StateBatch batch, PartitionId partition, Offset covered) => PutOpen(batch, partition, Version, covered, []);
+    internal static void PutEmpty(StateBatch batch, PartitionId partition, Offset covered) =>
+        PutOpen(batch, partition, Version, covered, []);
 
     /// <summary>Adds the deletion of all partitions' indexes, which are then rebuilt from the logs.</summary>
-    public static void DeleteAll(IStateStore state, StateBatch batch)
+    internal static void DeleteAll(IStateStore state, StateBatch batch)
     {
         foreach ((byte[] key, _) in state.Scan(StateKey.OfPartitions()))
         {
@@ -69,7 +70,7 @@ internal sealed class StoredTransactionIndex(IStateStore state, PartitionId part
     }
 
     /// <summary>Adds to a batch, which the caller must write, the changes of an index that is valid at an offset.</summary>
-    public void Put(StateBatch batch, TransactionIndex index, Offset covered)
+    internal void Put(StateBatch batch, TransactionIndex index, Offset covered)
     {
         AbortedTransactions aborted = index.Aborted;
         PutOpen(batch, partition, aborted.Blocks.IsEmpty ? Version : BlocksVersion, covered, index.Open);
@@ -89,7 +90,7 @@ internal sealed class StoredTransactionIndex(IStateStore state, PartitionId part
     }
 
     /// <summary>True if the store has just these aborted transactions.</summary>
-    public bool Has(AbortedTransactions aborted) =>
+    internal bool Has(AbortedTransactions aborted) =>
         _source.Blocks.SequenceEqual(aborted.Blocks) && _source.Unpacked.SequenceEqual(aborted.Unpacked);
 
     private static void PutOpen(

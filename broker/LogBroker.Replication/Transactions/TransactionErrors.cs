@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Replication;
 
 /// <summary>The errors of transactional writes that a partition detects by itself. Rules: docs/internals/transactions.md.</summary>
-internal static class TransactionErrors
+public static class TransactionErrors
 {
     /// <summary>Returns an error unless a batch, its producer id and its sender agree on whether it is transactional (T1).</summary>
     public static BrokerError? CheckBatch(RecordBatch batch, in ProduceCommand command) => batch.IsTransactional switch
@@ -31,14 +31,14 @@ internal static class TransactionErrors
         ErrorCode.ProducerFenced,
         $"producer id {producer} is at epoch {current}, not {epoch}: its transaction has timed out, or a newer producer has replaced it");
 
-    public static BrokerError FencedAfterLoss(ProducerId producer) => new(
+    internal static BrokerError FencedAfterLoss(ProducerId producer) => new(
         ErrorCode.ProducerFenced,
         $"producer id {producer} is fenced, because the partition may have lost records of its transaction; start a new producer");
 
-    public static BrokerError NotAdmitted(ProducerId producer, string why) =>
+    internal static BrokerError NotAdmitted(ProducerId producer, string why) =>
         new(ErrorCode.Busy, $"the transaction of producer id {producer} cannot write here yet: {why}; nothing was written");
 
-    public static BrokerError NotEnlisted(ProducerId producer) => new(
+    internal static BrokerError NotEnlisted(ProducerId producer) => new(
         ErrorCode.OutcomeUnknown,
         $"the coordinator of producer id {producer} has not confirmed that the partition is in its transaction; send the write again");
 }

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Replication;
 
 /// <content>Ends transactions: requests their outcomes from the coordinator, appends their markers, and reports the commits.</content>
-internal sealed partial class TransactionGate
+public sealed partial class TransactionGate
 {
     private readonly List<GateProducer> _unreported = [];
 

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Replication;
 
 /// <summary>Where a <see cref="TransactionGate"/> writes its markers: a partition's log, or a group coordinator's records.</summary>
-internal interface IMarkerLog
+public interface IMarkerLog
 {
     /// <summary>Writes up to this position are committed. Positions rise in the order of the writes.</summary>
     long CommittedPosition { get; }
@@ -25,7 +25,7 @@ internal interface IMarkerLog
 /// that none hangs (T13). It stores nothing: a new leader starts from the transactions that are open in its log. Used only from the
 /// partition's loop. Rules: docs/internals/transactions.md.
 /// </summary>
-internal sealed partial class TransactionGate(LocalNode self, PartitionId partition, IMarkerLog log, ITransactionRouter router)
+public sealed partial class TransactionGate(LocalNode self, PartitionId partition, IMarkerLog log, ITransactionRouter router)
 {
     private const int ResendMs = 200;
     private const int HoldMsMax = 1_000;
@@ -54,9 +54,9 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
         AskOutcome(producer);
     }
 
-    public bool IsOpen(ProducerId id) => _producers.GetValueOrDefault(id) is { IsOpen: true };
+    internal bool IsOpen(ProducerId id) => _producers.GetValueOrDefault(id) is { IsOpen: true };
 
-    public bool IsHolding(ProducerId id) => _producers.GetValueOrDefault(id) is { Held.Count: > 0 };
+    internal bool IsHolding(ProducerId id) => _producers.GetValueOrDefault(id) is { Held.Count: > 0 };
 
     /// <summary>Returns the admission if a write may be appended now, an error if it never may, and null if it must be held.</summary>
     public Result<Admission?> Check(in TransactionalWrite write)

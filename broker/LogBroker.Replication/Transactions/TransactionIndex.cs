@@ -9,7 +9,7 @@ public readonly record struct OpenTransaction(ProducerId Producer, short Epoch, 
 /// The open and aborted transactions of one log, as a function of its committed batches before <see cref="Covered"/> (T17). It can begin at
 /// any log start, because no transaction is open there (T20). Pure; not thread-safe. Rules: docs/internals/transactions.md.
 /// </summary>
-internal sealed class TransactionIndex(Offset covered)
+public sealed class TransactionIndex(Offset covered)
 {
     private readonly Dictionary<ProducerId, OpenTransaction> _byProducer = [];
     private readonly SortedDictionary<long, OpenTransaction> _byFirst = [];
@@ -17,14 +17,14 @@ internal sealed class TransactionIndex(Offset covered)
     public Offset Covered { get; set; } = covered;
 
     /// <summary>The offset after the last batch that changed the index.</summary>
-    public Offset ChangedUpTo { get; private set; } = Offset.Zero;
+    internal Offset ChangedUpTo { get; private set; } = Offset.Zero;
 
     public AbortedTransactions Aborted { get; set; }
 
     /// <summary>Oldest first.</summary>
     public IReadOnlyCollection<OpenTransaction> Open => _byFirst.Values;
 
-    public bool IsOpen(ProducerId producer) => _byProducer.ContainsKey(producer);
+    internal bool IsOpen(ProducerId producer) => _byProducer.ContainsKey(producer);
 
     /// <summary>
     /// True if a stored index can be continued in a log. If compaction has passed a transaction that is stored as open, that has ended,
@@ -33,13 +33,13 @@ internal sealed class TransactionIndex(Offset covered)
     public bool Fits(Offset logStart, Offset logEnd, Offset cleanedUpto) =>
         Covered >= logStart && Covered <= logEnd && Open.All(open => open.First >= cleanedUpto);
 
-    public void Add(OpenTransaction transaction)
+    internal void Add(OpenTransaction transaction)
     {
         _byProducer.Add(transaction.Producer, transaction);
         _byFirst.Add(transaction.First.Value, transaction);
     }
 
-    public TransactionIndex Copy()
+    internal TransactionIndex Copy()
     {
         var copy = new TransactionIndex(Covered) { ChangedUpTo = ChangedUpTo, Aborted = Aborted };
         foreach (OpenTransaction transaction in Open)
@@ -51,7 +51,7 @@ internal sealed class TransactionIndex(Offset covered)
     }
 
     /// <summary>Applies whole batches that end at <paramref name="next"/>.</summary>
-    public void Apply(ReadOnlySpan<byte> batches, Offset next)
+    internal void Apply(ReadOnlySpan<byte> batches, Offset next)
     {
         while (!batches.IsEmpty)
         {

@@ -60,7 +60,7 @@ public sealed record AbortRequest(ProducerId Producer, PartitionId Partition, sh
 public readonly record struct Marker(bool Commits, TransactionName Next);
 
 /// <summary>Delivers transaction messages, on this node too. It may lose them, and never calls back during a send. Thread-safe.</summary>
-internal interface ITransactionRouter
+public interface ITransactionRouter
 {
     /// <summary>Sends to the node that leads the receiver's partition, if one is known.</summary>
     void Send(TransactionMessage message);

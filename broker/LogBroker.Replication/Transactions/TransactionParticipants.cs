@@ -4,14 +4,14 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>A target of transactional writes: a partition, or a group coordinator. Called by the partition's loop.</summary>
-internal interface ITransactionParticipant
+public interface ITransactionParticipant
 {
     void Receive(NodeId from, TransactionMessage message);
 }
 
 /// <summary>Attaches <see cref="PartitionTransactions"/> to the replicas of user topics, and drives their timers. Thread-safe.</summary>
 /// <remarks>Rule numbers refer to docs/internals/transactions.md.</remarks>
-internal sealed class TransactionParticipants(
+public sealed class TransactionParticipants(
     LocalNode self,
     LogEnvironment logs,
     DataDirectory directory,
@@ -26,10 +26,10 @@ internal sealed class TransactionParticipants(
     public ITransactionRouter Router => router;
 
     /// <summary>False while no log of this node can have a transaction, so that none needs an index.</summary>
-    public bool MayHaveTransactions => _use.HasBegun;
+    internal bool MayHaveTransactions => _use.HasBegun;
 
     /// <summary>True once transactions may be written to the data directory.</summary>
-    public bool FormatHasTransactions => directory.Meta.FormatVersion >= MetaFile.TransactionsFormatVersion;
+    internal bool FormatHasTransactions => directory.Meta.FormatVersion >= MetaFile.TransactionsFormatVersion;
 
     public void Attach(PartitionReplica replica)
     {
@@ -62,7 +62,7 @@ internal sealed class TransactionParticipants(
         }
     }
 
-    public void StartTicking(PartitionTransactions transactions, PartitionReplica replica)
+    internal void StartTicking(PartitionTransactions transactions, PartitionReplica replica)
     {
         lock (_ticking)
         {
@@ -70,7 +70,7 @@ internal sealed class TransactionParticipants(
         }
     }
 
-    public void StopTicking(PartitionTransactions transactions)
+    internal void StopTicking(PartitionTransactions transactions)
     {
         lock (_ticking)
         {

@@ -8,7 +8,7 @@ namespace LogBroker.Replication;
 /// that out, because <c>meta.json</c> may be older than the logs. So the fact is also in the state store, beside the checkpoints that keep
 /// recovery from reading the logs. Thread-safe.
 /// </summary>
-internal sealed class TransactionUse
+public sealed class TransactionUse
 {
     private static readonly byte[] Key = StateKey.OfNode("transactions"u8);
 
@@ -18,7 +18,7 @@ internal sealed class TransactionUse
     private volatile bool _hasBegun;
 
     /// <summary>Call before any replica is opened.</summary>
-    public TransactionUse(LogEnvironment logs, DataDirectory directory, Func<IEnumerable<PartitionReplica>> replicas)
+    internal TransactionUse(LogEnvironment logs, DataDirectory directory, Func<IEnumerable<PartitionReplica>> replicas)
     {
         _logs = logs;
         _replicas = replicas;
@@ -39,7 +39,7 @@ internal sealed class TransactionUse
         Store(batch);
     }
 
-    public bool HasBegun => _hasBegun;
+    internal bool HasBegun => _hasBegun;
 
     public static bool HasBegunIn(IStateStore state) => state.Get(Key) is not null;
 
@@ -47,7 +47,7 @@ internal sealed class TransactionUse
     /// Call at the first sign of a transaction. The replicas that are open by then have none, and get an empty index, so that their logs
     /// need not be read after a crash.
     /// </summary>
-    public void Begin()
+    internal void Begin()
     {
         lock (_lock)
         {

@@ -8,7 +8,7 @@ namespace LogBroker.Views;
 /// Attaches a search index to each replica, and updates them in turn on one thread of low priority (I8). The thread starts when a replica
 /// first needs it. Thread-safe. Rules: docs/internals/search.md.
 /// </summary>
-internal sealed class SearchIndexes(LocalNode self, LogEnvironment logs, ClusterView cluster) : IReplicaPlugin, ISearchIndexes, IDisposable
+public sealed class SearchIndexes(LocalNode self, LogEnvironment logs, ClusterView cluster) : IReplicaPlugin, ISearchIndexes, IDisposable
 {
     /// <summary>The indexes that have requested work since the thread last looked.</summary>
     private readonly ConcurrentDictionary<ReplicaIndex, bool> _requested = new();
@@ -74,7 +74,7 @@ internal sealed class SearchIndexes(LocalNode self, LogEnvironment logs, Cluster
         _words is { } words && replica.Topic.Config.HasSearchIndex ? ArchivedIndex.Build(replica, batches.Span, words) : [];
 
     /// <summary>Does the thread's work once, for a simulation that has only one thread. Never call <see cref="Start"/> too.</summary>
-    public void UpdateOnCallersThread(IRecordWords words, Lazy<IndexBuilder> builder)
+    internal void UpdateOnCallersThread(IRecordWords words, Lazy<IndexBuilder> builder)
     {
         if (_words is null)
         {

@@ -7,7 +7,7 @@ namespace LogBroker.Views;
 /// Serves one compacted partition as a table: creates its materialized view on the first read by key, and decides whether this replica may
 /// serve reads from it. Any thread, except for the hook's methods. Rules: docs/internals/replication.md.
 /// </summary>
-internal sealed class ReplicaTable(PartitionReplica replica, TableHost host) : IReplicaHook
+public sealed class ReplicaTable(PartitionReplica replica, TableHost host) : IReplicaHook
 {
     /// <summary>The timeout for a leadership check, and again for the view to catch up.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(2);
@@ -23,7 +23,7 @@ internal sealed class ReplicaTable(PartitionReplica replica, TableHost host) : I
     public bool ReadsCommittedRecords => replica.Topic.Config.IsCompacted;
 
     /// <summary>The view, created on demand. It may still be lagging.</summary>
-    public TableView View
+    internal TableView View
     {
         get
         {
@@ -46,7 +46,7 @@ internal sealed class ReplicaTable(PartitionReplica replica, TableHost host) : I
     public static ReplicaTable Of(PartitionReplica replica) => replica.Hooks.Find<ReplicaTable>()!;
 
     /// <summary>Returns an error if this replica cannot serve table reads now, else null.</summary>
-    public BrokerError? Refusal(bool allowsFollower)
+    internal BrokerError? Refusal(bool allowsFollower)
     {
         if (TableErrors.CheckIsTable(replica.Name, replica.LatestTopic.Config) is { } notATable)
         {
@@ -65,7 +65,7 @@ internal sealed class ReplicaTable(PartitionReplica replica, TableHost host) : I
     }
 
     /// <summary>Waits until the view is new enough for a read. Returns null, or an error. Completes at once on a quiet table.</summary>
-    public ValueTask<BrokerError?> CatchUp(TableQuery query)
+    internal ValueTask<BrokerError?> CatchUp(TableQuery query)
     {
         TableView view = View;
         if (!query.Linearizable && !replica.View.Serves)

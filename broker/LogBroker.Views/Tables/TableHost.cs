@@ -4,7 +4,7 @@ using LogBroker.Storage;
 namespace LogBroker.Views;
 
 /// <summary>Attaches a table to each replica, opens the tables' shared store on first use, and schedules their work. Thread-safe.</summary>
-internal sealed class TableHost(Func<ITableStore> open, IBrokerThreads threads, ClusterView cluster, ClusterMetrics metrics)
+public sealed class TableHost(Func<ITableStore> open, IBrokerThreads threads, ClusterView cluster, ClusterMetrics metrics)
     : IReplicaPlugin, IDisposable
 {
     private readonly Lock _gate = new();
@@ -12,11 +12,11 @@ internal sealed class TableHost(Func<ITableStore> open, IBrokerThreads threads, 
     private ITableStore? _store;
     private bool _isClosed;
 
-    public ClusterMetrics Metrics => metrics;
+    internal ClusterMetrics Metrics => metrics;
 
     /// <summary>The store; null when the node is stopping.</summary>
     /// <exception cref="DiskException">It cannot be opened.</exception>
-    public ITableStore? Store
+    internal ITableStore? Store
     {
         get
         {
@@ -26,7 +26,7 @@ internal sealed class TableHost(Func<ITableStore> open, IBrokerThreads threads, 
     }
 
     /// <summary>Runs work for a view in the background. It reads the log and writes the store, so it stays off the thread pool.</summary>
-    public void Start(Action work) => threads.Start(() =>
+    internal void Start(Action work) => threads.Start(() =>
     {
         if (_workers is not null)
         {

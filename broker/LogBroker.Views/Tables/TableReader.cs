@@ -6,7 +6,7 @@ namespace LogBroker.Views;
 /// <summary>
 /// Reads compacted topics by key from the materialized views of this node's replicas. Stateless; runs on the caller's thread.
 /// </summary>
-internal sealed class TableReader(TableHost host, ChangeLock changes, ClusterView cluster)
+public sealed class TableReader(TableHost host, ChangeLock changes, ClusterView cluster)
 {
     /// <summary>Implements <c>IBroker.GetTable</c>.</summary>
     public ValueTask<Result<TableGetResult>> Get(TableGet query, CancellationToken cancellation)

@@ -8,7 +8,7 @@ namespace LogBroker.Views;
 /// set, scans one page between log steps, and then pauses for twenty times its duration. A longer TTL revives records that are still in
 /// the log, so the checkpoint stores the timestamp swept up to, and the view is rebuilt if the TTL reaches back before it.
 /// </summary>
-internal sealed partial class TableView
+public sealed partial class TableView
 {
     private const long SweepPauseMsMin = 60_000;
     private const long SweepPauseFactor = 20;
@@ -25,7 +25,7 @@ internal sealed partial class TableView
     private byte[]? _sweepAfter; // null while no pass is under way
 
     /// <summary>Starts a sweep if there may be entries to remove. Any thread.</summary>
-    public void SweepIfDue()
+    internal void SweepIfDue()
     {
         if (IsSweepDue)
         {

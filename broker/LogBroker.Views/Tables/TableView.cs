@@ -13,7 +13,7 @@ namespace LogBroker.Views;
 /// Ownership: one run at a time updates it (<see cref="Advance"/>), on any thread; readers use the store and the published fields.
 /// Failure policy: after a disk error the view stays where it is, and the next trigger retries.
 /// </summary>
-internal sealed partial class TableView(PartitionReplica replica, TableHost host)
+public sealed partial class TableView(PartitionReplica replica, TableHost host)
 {
     private const int ScanBytesMax = 256 * 1024;
     private const int ScanEntriesMax = 1_000;
@@ -33,14 +33,14 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
     private volatile string? _lastError;
 
     /// <summary>Everything before this offset is in the view; none until the view is loaded.</summary>
-    public Offset Applied => new(Volatile.Read(ref _applied));
+    internal Offset Applied => new(Volatile.Read(ref _applied));
 
     /// <summary>
     /// False until the view has first caught up with the committed records. Also false while it may lack a key whose older record was
     /// compacted away before the newer one arrived, or a record that a changed TTL revives. Reads the flags in the opposite order to the
     /// writes in <see cref="Rebuild"/>.
     /// </summary>
-    public bool IsReady => !_isSuspended && _isReady && IsConsistent && Volatile.Read(ref _ttlMs) == replica.Topic.Config.TableTtlMs;
+    internal bool IsReady => !_isSuspended && _isReady && IsConsistent && Volatile.Read(ref _ttlMs) == replica.Topic.Config.TableTtlMs;
 
     private bool IsConsistent => Applied >= replica.Consistency.From || IsLogEmpty;
 
@@ -56,11 +56,11 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
     private Offset StableEnd => replica.Context.LastStableOffset;
 
     /// <summary>Why the last update failed, or null.</summary>
-    public string? LastError => _lastError;
+    internal string? LastError => _lastError;
 
     public long Entries => Volatile.Read(ref _entries);
 
-    public TableFreshness Freshness
+    internal TableFreshness Freshness
     {
         get
         {
@@ -73,7 +73,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
     }
 
     /// <summary>Schedules an update, for example because more records are committed. Any thread.</summary>
-    public void Advance()
+    internal void Advance()
     {
         TrackLag();
         if (Interlocked.Increment(ref _updateRequests) == 1)
@@ -83,14 +83,14 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
     }
 
     /// <summary>True if the view has records from this offset on, is reading them, or is not loaded yet. Any thread.</summary>
-    public bool MayHoldRecordsFrom(Offset offset) =>
+    internal bool MayHoldRecordsFrom(Offset offset) =>
         Applied < Offset.Zero || Applied > offset || Volatile.Read(ref _readingUpTo) > offset.Value;
 
     /// <summary>Stops serving reads because the log is about to be reset; they resume once the view is reset too. Any thread.</summary>
-    public void Suspend() => _isSuspended = true;
+    internal void Suspend() => _isSuspended = true;
 
     /// <summary>Rebuilds the view after the log was reset to a new start offset. Any thread.</summary>
-    public void Rebuild()
+    internal void Rebuild()
     {
         lock (_waiters)
         {
@@ -103,7 +103,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
     }
 
     /// <summary>Completes when everything before the offset is in the view; false if an update failed (<see cref="LastError"/>).</summary>
-    public Task<bool> Reached(Offset at)
+    internal Task<bool> Reached(Offset at)
     {
         lock (_waiters)
         {
@@ -127,10 +127,10 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
 
     /// <summary>The newest record of a key, as of the applied offset. Any thread.</summary>
     /// <exception cref="DiskException">The disk could not be read.</exception>
-    public TableRecord Find(ITableStore store, ReadOnlyMemory<byte> key) => Find(store, key, replica.Self.WallClockMs);
+    internal TableRecord Find(ITableStore store, ReadOnlyMemory<byte> key) => Find(store, key, replica.Self.WallClockMs);
 
     /// <summary>The same, with the given time deciding what has expired.</summary>
-    public TableRecord Find(ITableStore store, ReadOnlyMemory<byte> key, long nowMs)
+    internal TableRecord Find(ITableStore store, ReadOnlyMemory<byte> key, long nowMs)
     {
         byte[] entryKey = TableKeys.Entry(replica.Id, key.Span);
         if (store.Get(entryKey) is not { } value)
@@ -144,7 +144,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
 
     /// <summary>A page of keys in order. Any thread.</summary>
     /// <exception cref="DiskException">The disk could not be read.</exception>
-    public TablePage Scan(ITableStore store, ReadOnlySpan<byte> prefix, ReadOnlyMemory<byte>? after, long entriesMax)
+    internal TablePage Scan(ITableStore store, ReadOnlySpan<byte> prefix, ReadOnlyMemory<byte>? after, long entriesMax)
     {
         TableFreshness freshness = Freshness;
         long nowMs = replica.Self.WallClockMs;
@@ -172,7 +172,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
     }
 
     /// <summary>False for a record before the log start or older than <c>table.ttl.ms</c>.</summary>
-    public bool IsVisible(long offset, long timestampMs, long nowMs) =>
+    internal bool IsVisible(long offset, long timestampMs, long nowMs) =>
         !IsExpired(timestampMs, nowMs, replica.Topic.Config.TableTtlMs) && !IsBeforeStart(offset);
 
     /// <summary>Runs one step, and reschedules itself if there is more work or another update was requested meanwhile.</summary>
