@@ -11,7 +11,7 @@ public readonly record struct BatchRules(
     int BatchBytesMax, TimestampType TimestampType, long TimestampMsMin, long TimestampMsMax, bool RequiresKeys = false)
 {
     /// <summary>
-    /// True for a Kafka client, whose records may have any number of headers, and -1 for no timestamp. <see cref="BatchMender"/> does the
+    /// True for a Kafka client, whose records may have any number of headers, and -1 for no timestamp. <c>BatchMender</c> does the
     /// rest of Kafka's normalization.
     /// </summary>
     public bool IsFromKafka { get; init; }
@@ -66,7 +66,7 @@ public static class BatchValidator
         Check(bytes, rules, willFixHeader: false, out facts);
 
     /// <summary>
-    /// With <paramref name="willFixHeader"/> it accepts what <see cref="BatchMender"/> corrects in the header afterwards.
+    /// With <paramref name="willFixHeader"/> it accepts what <c>BatchMender</c> corrects in the header afterwards.
     /// <paramref name="facts"/> then has the largest timestamp of the records, not that of the header.
     /// </summary>
     internal static BrokerError? Check(ReadOnlySpan<byte> bytes, in BatchRules rules, bool willFixHeader, out BatchFacts facts)

@@ -53,7 +53,7 @@ public readonly ref struct RecordBatch
     /// <summary>True for an epoch marker (the entry that starts a leader epoch): a control batch without records. Not validated.</summary>
     public bool IsEpochMarker => RecordsCount == 0 && IsControl;
 
-    /// <summary>True for a batch whose records were all compacted away: it stands for its offsets, see <see cref="EmptyBatch"/>.</summary>
+    /// <summary>True for a batch whose records were all compacted away: it stands for its offsets, see <c>EmptyBatch</c>.</summary>
     public bool IsEmpty => RecordsCount == 0 && !IsControl;
 
     /// <summary>True when compaction has changed it: its size and checksum are not those that its producer sent.</summary>

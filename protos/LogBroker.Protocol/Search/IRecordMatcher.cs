@@ -1,6 +1,6 @@
 namespace LogBroker.Protocol;
 
-/// <summary>Chooses the records that a <see cref="BatchFilter"/> keeps.</summary>
+/// <summary>Chooses the records that a <c>BatchFilter</c> keeps.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRecordMatcher
 {

@@ -10,12 +10,13 @@ public sealed class LayeringTests
     private static readonly Dictionary<string, string[]> Allowed = new()
     {
         ["LogBroker.Protocol"] = [],
+        ["LogBroker.Protocol.Broker"] = ["LogBroker.Protocol"],
         ["LogBroker.Kafka"] = ["LogBroker.Protocol", "LogBroker.Kafka.Generator"],
         ["LogBroker.Kafka.Generator"] = [],
-        ["LogBroker.Schemas"] = ["LogBroker.Protocol"],
+        ["LogBroker.Schemas"] = ["LogBroker.Protocol.Broker"],
         ["LogBroker.Rpc"] = [],
         ["LogBroker.Rpc.Server"] = ["LogBroker.Rpc"],
-        ["LogBroker.Storage"] = ["LogBroker.Protocol"],
+        ["LogBroker.Storage"] = ["LogBroker.Protocol.Broker"],
         ["LogBroker.Archive.S3"] = ["LogBroker.Storage"],
         ["LogBroker.Raft"] = ["LogBroker.Protocol"],
         ["LogBroker.Replication"] = ["LogBroker.Storage", "LogBroker.Raft", "LogBroker.Protocol"],
@@ -38,7 +39,7 @@ public sealed class LayeringTests
         ["LogBroker.Client"] = ["LogBroker.Protocol", "LogBroker.Rpc"],
         ["LogBroker.Inspection"] = ["LogBroker.Client", "LogBroker.Protocol", "LogBroker.Schemas"],
         ["LogBroker.Load"] = ["LogBroker.Client"],
-        ["LogBroker.Mirror"] = ["LogBroker.Client", "LogBroker.Kafka", "LogBroker.Protocol"],
+        ["LogBroker.Mirror"] = ["LogBroker.Client", "LogBroker.Kafka", "LogBroker.Protocol.Broker"],
         // Archive.S3 for its client of S3.
         ["LogBroker.Export"] = ["LogBroker.Client", "LogBroker.Inspection", "LogBroker.Archive.S3"],
         // The broker in process, for tests of programs that use it: the one place in client/ that knows broker/.
@@ -65,6 +66,7 @@ public sealed class LayeringTests
         [
             "Google.Protobuf", "Google.Api.CommonProtos", "Grpc.Tools", "K4os.Compression.LZ4", "Snappier", "ZstdSharp.Port",
         ],
+        ["LogBroker.Protocol.Broker"] = ["Grpc.Tools"],
         ["LogBroker.Rpc"] = ["Google.Protobuf", "Google.Api.CommonProtos", "Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Kafka"] = [],
         ["LogBroker.Schemas"] = ["Google.Api.CommonProtos", "Google.Protobuf", "protobuf-net", "protobuf-net.Reflection"],

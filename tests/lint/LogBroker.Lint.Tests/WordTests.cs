@@ -37,6 +37,11 @@ public sealed partial class WordTests
             if (declared.Success)
             {
                 string project = path.Split('/')[path.StartsWith("tests/", StringComparison.Ordinal) ? 2 : 1];
+                if (project == "LogBroker.Protocol.Broker")
+                {
+                    project = "LogBroker.Protocol"; // its RootNamespace
+                }
+
                 Assert.True(
                     declared.Groups[1].Value == project || declared.Groups[1].Value.StartsWith(project + ".", StringComparison.Ordinal),
                     $"{path}: namespace {declared.Groups[1].Value} in project {project}");

@@ -9,8 +9,6 @@ namespace LogBroker.Features.Tests.Released;
 /// </summary>
 internal static class PeerFields
 {
-    public const string Package = "logbroker.peer.v1";
-
     /// <summary>The messages that no other message has as a field. Their labels never change.</summary>
     private static readonly (string Label, MessageDescriptor Message)[] Outermost =
     [

@@ -56,8 +56,8 @@ public sealed class ReleasedSurfaceTests
         ReleasedList.IsKept(package, PublicApi.Of(Packages[package]).Where(entry => IsPromised(package, entry)));
 
     [Fact]
-    public void Released_proto_messages_and_services_are_kept() => ReleasedList.IsKept(
-        "protos", ProtoFiles.Of([.. ProtoFiles.In(typeof(Offset).Assembly).Where(file => file.Package != PeerFields.Package)]));
+    public void Released_proto_messages_and_services_are_kept() =>
+        ReleasedList.IsKept("protos", ProtoFiles.Of([.. ProtoFiles.In(typeof(Offset).Assembly)]));
 
     [Fact]
     public void Released_field_numbers_between_nodes_and_on_disk_are_kept() => ReleasedList.IsKept("peer-fields", PeerFields.All());
@@ -65,7 +65,8 @@ public sealed class ReleasedSurfaceTests
     [Fact]
     public void The_field_numbers_of_every_message_between_nodes_and_on_disk_are_guarded()
     {
-        var files = ProtoFiles.In(typeof(Offset).Assembly).Where(file => file.Package == PeerFields.Package);
+        var files = ProtoFiles.In(typeof(PeerFrameCodec).Assembly).ToList();
+        Assert.NotEmpty(files);
         Assert.Empty(files.SelectMany(file => file.MessageTypes).Except(PeerFields.Messages()).Select(message => message.Name));
     }
 

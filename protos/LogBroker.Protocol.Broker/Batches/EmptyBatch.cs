@@ -14,7 +14,6 @@ namespace LogBroker.Protocol;
 /// </code>
 /// Pure and thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class EmptyBatch
 {
     /// <summary>Size in bytes.</summary>

@@ -5,7 +5,6 @@ namespace LogBroker.Protocol;
 /// fields and the transactional bit are removed, and empty batches cover the offsets between batches with records. Compressed records are
 /// not decompressed: the source has validated them, and every reader treats a compressed batch as possibly unreadable. Pure.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct BatchImport
 {
     private Offset From { get; init; }

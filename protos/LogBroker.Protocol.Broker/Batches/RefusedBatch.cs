@@ -1,7 +1,6 @@
 namespace LogBroker.Protocol;
 
 /// <summary>Classifies why a batch was refused, for protocols that have several error codes for it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RefusedBatch
 {
     /// <summary>True when the error is about the bytes of a batch, and not about where or when it came.</summary>

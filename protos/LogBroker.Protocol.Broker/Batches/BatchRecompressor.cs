@@ -3,7 +3,6 @@ using System.Buffers.Binary;
 namespace LogBroker.Protocol;
 
 /// <summary>Converts a valid batch to another codec. Its records and its other header fields stay the same. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class BatchRecompressor
 {
     /// <summary>False when the batch or the result cannot be decompressed within <see cref="InflationBounds"/>.</summary>

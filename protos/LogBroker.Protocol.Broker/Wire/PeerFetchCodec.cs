@@ -3,7 +3,6 @@ using System.Buffers;
 namespace LogBroker.Protocol;
 
 /// <summary>A <c>Fetch</c> between nodes; fields as in peer.proto. Nothing is checked but that it parses.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerFetch(
     PartitionId Partition,
     DirectoryId Directory,
@@ -29,7 +28,6 @@ public readonly record struct PeerFetch(
 /// <summary>
 /// A manual codec for <c>Fetch</c> frames: the same bytes as the generated one, without its objects. Pure and thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class PeerFetchCodec
 {
     private const int TopicIdField = 1;

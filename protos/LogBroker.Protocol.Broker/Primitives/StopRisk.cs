@@ -4,7 +4,6 @@ namespace LogBroker.Protocol;
 /// <param name="Replicas">The nodes that have the partition.</param>
 /// <param name="InSync">The replicas that its leader reports as in sync; null without such a report.</param>
 /// <param name="MovingTo">The target of its reassignment; empty without one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StopRisk(IReadOnlyList<int> Replicas, IReadOnlyList<int>? InSync, IReadOnlyList<int> MovingTo)
 {
     /// <summary>A partition with fewer replicas needs all of them, so waiting would not help it.</summary>

@@ -7,7 +7,6 @@ namespace LogBroker.Protocol;
 /// <param name="Until">The offset after the last one.</param>
 /// <param name="FirstMs">The earliest timestamp.</param>
 /// <param name="LastMs">The latest timestamp, which is included.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RecordRange(Offset From, Offset Until, long FirstMs, long LastMs);
 
 /// <summary>
@@ -17,7 +16,6 @@ public readonly record struct RecordRange(Offset From, Offset Until, long FirstM
 /// <param name="matcher">Chooses the records.</param>
 /// <param name="range">The records to search.</param>
 /// <param name="mayKeep">Called before each match is kept; false ends the scan before that record.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<bool> mayKeep) : IDisposable
 {
     /// <summary>

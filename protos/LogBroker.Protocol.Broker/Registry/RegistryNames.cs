@@ -1,7 +1,6 @@
 namespace LogBroker.Protocol;
 
 /// <summary>The names that Confluent's API gives formats, compatibility levels and modes. Parsing ignores case.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RegistryNames
 {
     /// <summary>The names of all formats.</summary>

@@ -10,7 +10,6 @@ namespace LogBroker.Protocol;
 ///   value  int16 version 0, int32 epoch of the coordinator
 /// </code>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ControlBatch
 {
     private const int RecordBytesMax = 32;

@@ -1,7 +1,6 @@
 namespace LogBroker.Protocol;
 
 /// <summary>Measures how far a mistyped name is from a known one. Pure.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class EditDistance
 {
     /// <summary>

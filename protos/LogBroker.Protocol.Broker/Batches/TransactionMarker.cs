@@ -6,7 +6,6 @@ namespace LogBroker.Protocol;
 /// The control batch that ends a transaction in one partition, in Kafka's layout (see <see cref="ControlBatch"/>). It takes one offset.
 /// Pure and thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class TransactionMarker
 {
     /// <summary>Size in bytes.</summary>

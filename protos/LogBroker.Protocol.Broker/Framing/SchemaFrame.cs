@@ -8,7 +8,6 @@ namespace LogBroker.Protocol;
 /// either before the payload or in a header. Recognizing it allocates nothing, and proves little: a small binary number also begins
 /// with byte 0.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct SchemaFrame
 {
     /// <summary>The length of byte 0 and the id.</summary>

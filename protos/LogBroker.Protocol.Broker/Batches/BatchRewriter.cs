@@ -3,7 +3,6 @@ using System.Buffers.Binary;
 namespace LogBroker.Protocol;
 
 /// <summary>Decides which records of a batch stay.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRecordFilter
 {
     /// <summary>True when the record at an offset stays. Not called for records without a key, which always stay.</summary>
@@ -11,7 +10,6 @@ public interface IRecordFilter
 }
 
 /// <summary>What became of a batch.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RewriteOutcome
 {
     /// <summary>All records stay, and the header does not change.</summary>
@@ -32,7 +30,6 @@ public enum RewriteOutcome
 /// out, and tombstones seen for the first time get a delete horizon as in Kafka (attribute bit 6, the horizon in <c>baseTimestamp</c>). A
 /// compressed batch is compressed again, at its codec's default level. Not thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BatchRewriter
 {
     private readonly List<KeptRecord> _kept = [];

@@ -4,7 +4,6 @@ namespace LogBroker.Protocol;
 
 /// <summary>A peer <c>FetchResponse</c> (see peer.proto) without its entries. Not validated: the outcome may be undefined.</summary>
 /// <remarks><c>Echoed</c> is the position of the request.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerFetchResponse(
     PartitionId Partition,
     DirectoryId Directory,
@@ -39,7 +38,6 @@ public readonly record struct PeerFetchResponse(
 /// from the slice to the transport, and parsed without copying. A flag after them reports whether they could all be read, which is known
 /// only after the copy. Pure and thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class PeerFetchResponseCodec
 {
     private const int TopicIdField = 1;

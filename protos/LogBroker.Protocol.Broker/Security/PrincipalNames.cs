@@ -3,7 +3,6 @@ using System.Text.RegularExpressions;
 namespace LogBroker.Protocol;
 
 /// <summary>Recognizes principals that probably do not mean what their author expects.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static partial class PrincipalNames
 {
     /// <summary>True for a name that looks like a certificate's subject, such as <c>CN=shop,O=Example</c>.</summary>

@@ -4,7 +4,6 @@ namespace LogBroker.Protocol;
 /// Iterates over the records of an uncompressed batch in place, without allocating; for lookups in the broker. Stops early and sets
 /// <see cref="IsDamaged"/> when a record does not parse.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public ref struct RecordCursor
 {
     private readonly ReadOnlySpan<byte> _records;

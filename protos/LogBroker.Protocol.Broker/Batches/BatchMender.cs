@@ -6,7 +6,6 @@ namespace LogBroker.Protocol;
 /// Normalizes batches from Kafka clients as Kafka does: clears fields that clients should not set, and corrects those that the broker can
 /// compute. Deterministic, so a producer may resend the batch. Pure and thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class BatchMender
 {
     /// <summary>

@@ -3,14 +3,12 @@ using System.Buffers;
 namespace LogBroker.Protocol;
 
 /// <summary>All of a <c>ReadEvent.ReadFrame</c> but its batches; fields as in consumer.proto.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReadFrameHead(long HighWatermark, int LeaderEpoch);
 
 /// <summary>
 /// A manual codec for <c>ReadEvent</c> with a frame: the same bytes as the generated one. The batches are the last bytes of the
 /// message. The other events are rare: the generated codec serves them. Pure and thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ReadFrameCodec
 {
     private const int FrameField = 2;

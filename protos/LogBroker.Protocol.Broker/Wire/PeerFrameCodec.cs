@@ -3,7 +3,6 @@ using System.Buffers;
 namespace LogBroker.Protocol;
 
 /// <summary>Which member of the oneof a <c>PeerFrame</c> has; the values are the field numbers.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public enum PeerFrameKind
 {
     /// <summary>None, or one that this version does not know.</summary>
@@ -125,7 +124,6 @@ public enum PeerFrameKind
 /// The envelope of all frames between nodes: the tag and the length of its only member, the same bytes as the generated codec writes.
 /// Pure and thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class PeerFrameCodec
 {
     /// <summary>The size of a frame with a body of this size and a field number of at most 15.</summary>

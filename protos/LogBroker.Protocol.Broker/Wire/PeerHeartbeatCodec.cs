@@ -4,7 +4,6 @@ namespace LogBroker.Protocol;
 
 /// <summary>A <c>Heartbeat</c> between nodes; fields as in peer.proto. Nothing is checked but that it parses.</summary>
 /// <remarks>EchoBoot and EchoSequence echo the receiver's last heartbeat.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerHeartbeat(
     long Sequence, Guid EchoBoot, long EchoSequence, ulong LeadershipsDigest, int LeadershipsCount, bool IsLeaving)
 {
@@ -43,7 +42,6 @@ public readonly record struct PeerHeartbeat(
 }
 
 /// <summary>A manual codec for <c>Heartbeat</c> frames: the same bytes as the generated one. Pure and thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class PeerHeartbeatCodec
 {
     private const int SequenceField = 1;
