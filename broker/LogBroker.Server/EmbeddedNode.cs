@@ -4,23 +4,23 @@ using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Rpc.Server;
 using LogBroker.Server.Configuration;
-using LogBroker.Server.Kafka;
+using LogBroker.Server.GrpcApi;
 using LogBroker.Server.Listeners;
 using LogBroker.Server.Metrics;
 using LogBroker.Server.Peers;
+using LogBroker.Server.Process;
 using LogBroker.Server.Registry;
-using LogBroker.Server.Samples;
 using LogBroker.Server.Security;
-using LogBroker.Server.Services;
 using LogBroker.Server.Settings;
 using LogBroker.Server.Stopping;
+using LogBroker.Server.Wiring;
 using LogBroker.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Server;
 
 /// <summary>The settings of an <see cref="EmbeddedNode"/>. Immutable.</summary>
-internal sealed record EmbeddedNodeSettings
+public sealed record EmbeddedNodeSettings
 {
     /// <summary>Configuration by the names of <see cref="ConfigTable"/>; nothing is read from files and the environment.</summary>
     public required IReadOnlyDictionary<string, string> Configuration { get; init; }
@@ -50,11 +50,11 @@ internal sealed record EmbeddedNodeSettings
 /// Runs a broker, with its gRPC, Kafka, registry and peer ports, inside another program. It is wired like <see cref="ServerNode"/>, but
 /// without signals, console, HTTP and telemetry. Call the methods that start and stop it one at a time.
 /// </summary>
-internal sealed class EmbeddedNode : IAsyncDisposable
+public sealed class EmbeddedNode : IAsyncDisposable
 {
     private readonly BrokerOptions _options;
     private readonly ILoggerFactory _loggers;
-    private readonly ServerMetrics _metrics = new(TimeProvider.System);
+    private readonly ServerMetrics _metrics = new(TimeProvider.System, ServerCommit.Text);
     private readonly HealthServiceImpl _grpcHealth = new();
     private readonly NodeHealth _health;
     private readonly Authenticator _authenticator;
@@ -81,7 +81,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
     public Broker Broker { get; private set; } = null!;
 
     /// <summary>Where gRPC listens, or listened last.</summary>
-    public IPEndPoint EndPoint { get; private set; } = null!;
+    internal IPEndPoint EndPoint { get; private set; } = null!;
 
     /// <summary>Starts a node. A single node is serving when this returns.</summary>
     /// <returns>The node, or the startup error after everything has been released.</returns>
@@ -120,7 +120,8 @@ internal sealed class EmbeddedNode : IAsyncDisposable
             return;
         }
 
-        var facts = new LocalNodeInfo(_options.Config, () => Volatile.Read(ref _advertised), () => _metrics.Uptime)
+        var facts = new LocalNodeInfo(
+            _options.Config, () => Volatile.Read(ref _advertised), () => _metrics.Uptime, SharedSettings.Differences)
         {
             InsecurePorts = _options.InsecurePortsWith(() => _peers?.BoundEndPoints ?? []),
         };

@@ -8,18 +8,17 @@ using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Rpc.Server;
 using LogBroker.Server.Configuration;
+using LogBroker.Server.GrpcApi;
 using LogBroker.Server.Http;
-using LogBroker.Server.Kafka;
 using LogBroker.Server.Listeners;
 using LogBroker.Server.Metrics;
 using LogBroker.Server.Peers;
 using LogBroker.Server.Process;
 using LogBroker.Server.Registry;
-using LogBroker.Server.Samples;
 using LogBroker.Server.Security;
-using LogBroker.Server.Services;
 using LogBroker.Server.Settings;
 using LogBroker.Server.Stopping;
+using LogBroker.Server.Wiring;
 using LogBroker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -65,7 +64,7 @@ internal static class ServerNode
             return code;
         }
 
-        using var metrics = new ServerMetrics(TimeProvider.System);
+        using var metrics = new ServerMetrics(TimeProvider.System, ServerCommit.Text);
         using var collector = new MetricsCollector();
         using var telemetry = new Telemetry(options.Otlp, (int)options.Config.Number(ConfigTable.NodeId), collector, log);
         var grpcHealth = new HealthServiceImpl();
@@ -111,7 +110,8 @@ internal static class ServerNode
             hasQueue: queue => broker.Queues.Find(queue) is not null);
         fatal.OnStartupComplete();
         using var sampler = new NodeSampler(broker, auth.Traffic, options.Config.Duration(ConsoleKeys.SampleInterval), log);
-        var facts = new LocalNodeInfo(options.Config, () => Volatile.Read(ref advertised), () => metrics.Uptime);
+        var facts =
+            new LocalNodeInfo(options.Config, () => Volatile.Read(ref advertised), () => metrics.Uptime, SharedSettings.Differences);
         facts = facts with { InsecurePorts = options.InsecurePortsWith(() => peers?.BoundEndPoints ?? []) };
         await using var grpc = new GrpcServer(
             GrpcOptions(options, broker, ports, metrics), Services(broker, facts, sampler, options, grpcHealth), loggers);
@@ -204,7 +204,7 @@ internal static class ServerNode
 
         foreach (ConfigError mistake in VariableMistakes.InEnvironment(Environment.GetEnvironmentVariables(), options.Config))
         {
-            ServerLog.ConfigWarning(log, mistake.ToString());
+            ConfigLog.ConfigWarning(log, mistake.ToString());
         }
 
         if (HostSystem.UsesLinuxCalls)

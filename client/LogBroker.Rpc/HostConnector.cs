@@ -7,7 +7,7 @@ namespace LogBroker.Rpc;
 /// Connects to the first address of a host that accepts. <see cref="Socket"/> tries the next one only after a failure, which takes minutes
 /// for a machine that is switched off. Here the attempts overlap, as in RFC 8305.
 /// </summary>
-internal static class HostConnector
+public static class HostConnector
 {
     private static readonly TimeSpan AttemptDelay = TimeSpan.FromMilliseconds(250);
 
@@ -25,7 +25,7 @@ internal static class HostConnector
         return await ConnectAsync(endPoints, cancellation).ConfigureAwait(false);
     }
 
-    public static async Task<Socket> ConnectAsync(IPEndPoint[] endPoints, CancellationToken cancellation)
+    internal static async Task<Socket> ConnectAsync(IPEndPoint[] endPoints, CancellationToken cancellation)
     {
         using var others = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var attempts = new List<Task<Socket>>();

@@ -15,11 +15,12 @@ namespace LogBroker.Rpc;
 /// may have no second one.
 /// </para>
 /// </remarks>
-internal sealed class HostResolver(Func<string, IPAddress[]> lookUp)
+public sealed class HostResolver(Func<string, IPAddress[]> lookUp)
 {
     /// <summary>Keyed by port too, so that attempts at a stopped server cannot take every result from another on the same host.</summary>
     private readonly ConcurrentDictionary<(string Host, int Port), Lookup> _pending = new();
 
+    /// <summary>The resolver that asks the operating system.</summary>
     public static HostResolver Shared { get; } = new(Dns.GetHostAddresses);
 
     /// <exception cref="System.Net.Sockets.SocketException">The name cannot be resolved.</exception>

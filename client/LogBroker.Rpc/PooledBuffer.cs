@@ -3,7 +3,7 @@ using System.Buffers;
 namespace LogBroker.Rpc;
 
 /// <summary>A growable buffer on pooled arrays. Not thread-safe. Its memory must not be used after <see cref="Dispose"/>.</summary>
-internal sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
+public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
 {
     private const int BytesMin = 512;
 
@@ -12,10 +12,13 @@ internal sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
     /// <summary>The bytes written so far.</summary>
     public int Length { get; private set; }
 
+    /// <summary>The size of the current array.</summary>
     public int Capacity => _array.Length;
 
+    /// <summary>What was written; valid until the next write.</summary>
     public ReadOnlyMemory<byte> Written => _array.AsMemory(0, Length);
 
+    /// <inheritdoc/>
     public void Advance(int count)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(count);
@@ -23,12 +26,14 @@ internal sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
         Length += count;
     }
 
+    /// <inheritdoc/>
     public Memory<byte> GetMemory(int sizeHint = 0)
     {
         Reserve(Math.Max(sizeHint, 1));
         return _array.AsMemory(Length);
     }
 
+    /// <inheritdoc/>
     public Span<byte> GetSpan(int sizeHint = 0)
     {
         Reserve(Math.Max(sizeHint, 1));
@@ -38,6 +43,7 @@ internal sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
     /// <summary>Forgets what was written after a length.</summary>
     public void Truncate(int length) => Length = length;
 
+    /// <summary>Makes sure that this many more bytes fit.</summary>
     public void Reserve(int bytes)
     {
         if (_array.Length - Length >= bytes)
@@ -65,6 +71,7 @@ internal sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
         }
     }
 
+    /// <inheritdoc/>
     public void Dispose()
     {
         Length = 0;

@@ -4,7 +4,6 @@ using LogBroker.HttpApi;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Server.Configuration;
-using LogBroker.Server.Process;
 using LogBroker.Server.Security;
 using LogBroker.Server.Settings;
 using LogBroker.WebConsole;

@@ -28,9 +28,6 @@ internal static partial class ServerLog
     [LoggerMessage(1005, LogLevel.Information, "Stopped after {Seconds:F1} s")]
     public static partial void Stopped(ILogger logger, double seconds);
 
-    [LoggerMessage(1006, LogLevel.Information, "Sending {Signals} to {Endpoint} by OTLP over {Protocol}")]
-    public static partial void Exporting(ILogger logger, string signals, string endpoint, string protocol);
-
     [LoggerMessage(1013, LogLevel.Information,
         "The process may have {Limit} file descriptors (RLIMIT_NOFILE). Up to {Files} segment files stay open, others are opened when they "
         + "are used; {Reserve} are reserved for files")]
@@ -63,13 +60,6 @@ internal static partial class ServerLog
     [LoggerMessage(1020, LogLevel.Warning,
         "The control socket cannot be opened: {Reason}. `logbrokerd reload` and `logbrokerd pre-stop --release` do not reach this broker")]
     public static partial void NoControlSocket(ILogger logger, string reason);
-
-    [LoggerMessage(1021, LogLevel.Warning,
-        "Metrics cannot be exported to {Endpoint}: {Reason}. Further failures are not logged until an export has succeeded")]
-    public static partial void ExportFailed(ILogger logger, string endpoint, string reason);
-
-    [LoggerMessage(1010, LogLevel.Warning, "Configuration: {What}")]
-    public static partial void ConfigWarning(ILogger logger, string what);
 
     [LoggerMessage(1008, LogLevel.Error, "The request for {Path} failed")]
     public static partial void HttpFailed(ILogger logger, string path, Exception exception);

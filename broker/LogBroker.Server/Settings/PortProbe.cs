@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using LogBroker.Server.Configuration;
+using LogBroker.Server.Listeners;
 
 namespace LogBroker.Server.Settings;
 
@@ -16,23 +17,10 @@ internal static class PortProbe
         ?? options.ListenerPorts.Select(port => Check(options, port.Key, port.EndPoints)).FirstOrDefault(error => error is not null)
         ?? (options.Cluster is { } cluster ? Check(options, cluster.EndPointsKey, cluster.EndPoints) : null);
 
-    /// <summary>Describes why a bind failed, as a phrase that follows the address: "is in use by another process".</summary>
-    public static string ProblemOf(Exception e)
-    {
-        var cause = (e as SocketException) ?? (e.InnerException as SocketException) ?? e.InnerException?.InnerException as SocketException;
-        return cause?.SocketErrorCode switch
-        {
-            SocketError.AddressAlreadyInUse => "is in use by another process",
-            SocketError.AddressNotAvailable => "is not an address of this machine",
-            SocketError.AccessDenied => "may not be bound by this user",
-            _ => $"cannot be bound: {(cause ?? e).Message}",
-        };
-    }
-
     /// <summary>Creates the configuration error for a failed bind.</summary>
     public static ConfigError BindError(BrokerOptions options, ConfigKey key, Exception e)
     {
-        string problem = ProblemOf(e);
+        string problem = BindFailure.Describe(e);
         if (key == ConfigTable.ClusterPeers)
         {
             problem = "gives this node a peer address that " + problem;

@@ -28,10 +28,18 @@ public sealed class LayeringTests
         ["LogBroker.Registry"] = ["LogBroker.Metadata", "LogBroker.Schemas"],
         ["LogBroker.Hosting"] = ["LogBroker.Archive"],
         ["LogBroker.Cluster"] = ["LogBroker.Hosting", "LogBroker.Queues", "LogBroker.Views"],
+        ["LogBroker.Server.Configuration"] = ["LogBroker.Cluster", "LogBroker.Rpc.Server"],
+        ["LogBroker.Server.Metrics"] = ["LogBroker.Server.Configuration"],
+        ["LogBroker.Server.Security"] = ["LogBroker.Server.Metrics", "LogBroker.Registry"],
+        ["LogBroker.Server.Listeners"] = ["LogBroker.Server.Security"],
+        ["LogBroker.Server.Search"] = ["LogBroker.Server.Listeners", "LogBroker.Schemas"],
+        ["LogBroker.Server.Peers"] = ["LogBroker.Server.Listeners"],
+        ["LogBroker.Server.Kafka"] = ["LogBroker.Server.Listeners", "LogBroker.Kafka"],
+        ["LogBroker.Server.GrpcApi"] = ["LogBroker.Server.Search", "LogBroker.Registry"],
         ["LogBroker.Server"] =
         [
-            "LogBroker.Cluster", "LogBroker.Registry", "LogBroker.Raft", "LogBroker.Storage", "LogBroker.Protocol", "LogBroker.Schemas",
-            "LogBroker.Rpc", "LogBroker.Rpc.Server", "LogBroker.Kafka", "LogBroker.HttpApi", "LogBroker.WebConsole", "LogBroker.Archive.S3",
+            "LogBroker.Server.GrpcApi", "LogBroker.Server.Kafka", "LogBroker.Server.Peers", "LogBroker.HttpApi", "LogBroker.WebConsole",
+            "LogBroker.Archive.S3",
         ],
         // A client like any other: it knows nothing of the broker that serves it.
         ["LogBroker.HttpApi"] = ["LogBroker.Client", "LogBroker.Inspection", "LogBroker.Protocol"],
@@ -132,6 +140,20 @@ public sealed class LayeringTests
                 XDocument.Parse(Repository.Read(project)).Descendants("ProjectReference"),
                 r => ((string)r.Attribute("Include")!).Contains("/tests/") || ((string)r.Attribute("Include")!).Contains("/bench/"));
         }
+    }
+
+    [Fact]
+    public void Only_tests_see_the_internals_of_the_brokers_projects()
+    {
+        // The console shares the sessions and the JSON of the HTTP API.
+        string[] shipped = [.. Allowed.Keys.Except(["LogBroker.WebConsole"]), "logbroker", "logbrokerd"];
+        Findings.None(
+            from project in Projects()
+            where project.StartsWith("broker/", StringComparison.Ordinal)
+            from friends in XDocument.Parse(Repository.Read(project)).Descendants("InternalsVisibleTo")
+            from friend in ((string)friends.Attribute("Include")!).Split(';')
+            where shipped.Contains(friend)
+            select $"{project}: {friend} is a friend; make public what it needs");
     }
 
     [Fact]

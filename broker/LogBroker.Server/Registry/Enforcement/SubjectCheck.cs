@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
+using LogBroker.Cluster;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Schemas;
-using LogBroker.Server.Errors;
 using LogBroker.Server.Search;
 using LogBroker.Storage;
 

@@ -1,4 +1,4 @@
-using LogBroker.Server.Traffic;
+using LogBroker.Server.Metrics;
 
 namespace LogBroker.Features.Tests.Daemon;
 

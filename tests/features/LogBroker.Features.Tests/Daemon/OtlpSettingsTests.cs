@@ -108,7 +108,7 @@ public sealed class OtlpSettingsTests
     {
         var histograms = new ConcurrentQueue<Histogram<double>>(); // the brokers of other tests publish theirs too
         using var storage = new StorageMetrics();
-        using var server = new ServerMetrics(TimeProvider.System);
+        using var server = new ServerMetrics(TimeProvider.System, commit: "");
         using var listener = new MeterListener
         {
             InstrumentPublished = (instrument, _) =>

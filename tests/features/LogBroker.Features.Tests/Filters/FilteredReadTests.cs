@@ -1,13 +1,13 @@
 using System.Text;
 using Google.Protobuf;
 using LogBroker.Client;
-using LogBroker.Protocol;
-using LogBroker.Replication;
-using LogBroker.Server.Search;
-using LogBroker.Server.Services;
-using LogBroker.Storage;
 using LogBroker.Features.Tests.Handling;
 using LogBroker.Features.Tests.Mirroring;
+using LogBroker.Protocol;
+using LogBroker.Replication;
+using LogBroker.Server.GrpcApi;
+using LogBroker.Server.Search;
+using LogBroker.Storage;
 using LogBroker.TestKit;
 using static LogBroker.Features.Tests.Filters.FilteredRecords;
 using FetchedPartition = LogBroker.Protocol.V1.FetchedPartition;

@@ -2,7 +2,7 @@ using System.Text.Json;
 using LogBroker.Client;
 using LogBroker.Hosting;
 using LogBroker.Protocol;
-using LogBroker.Server.Services;
+using LogBroker.Server.GrpcApi;
 
 namespace LogBroker.EndToEnd.Tests.Cli;
 

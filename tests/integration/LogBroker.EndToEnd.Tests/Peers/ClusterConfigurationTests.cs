@@ -1,5 +1,6 @@
 using System.Runtime.Versioning;
 using LogBroker.Server.Configuration;
+using LogBroker.Server.Settings;
 
 namespace LogBroker.EndToEnd.Tests;
 

@@ -1,5 +1,5 @@
 using LogBroker.Protocol.V1;
-using LogBroker.Server.Samples;
+using LogBroker.Server.Metrics;
 
 namespace LogBroker.EndToEnd.Tests;
 

@@ -1,7 +1,7 @@
 using Google.Protobuf.Reflection;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
-using LogBroker.Server.Services;
+using LogBroker.Server.GrpcApi;
 
 namespace LogBroker.EndToEnd.Tests;
 

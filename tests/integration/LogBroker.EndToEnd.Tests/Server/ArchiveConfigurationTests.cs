@@ -5,7 +5,7 @@ using LogBroker.Archive;
 using LogBroker.Client;
 using LogBroker.Protocol.V1;
 using LogBroker.Server.Configuration;
-using LogBroker.Server.Services;
+using LogBroker.Server.GrpcApi;
 using LogBroker.Server.Settings;
 using LogBroker.Storage;
 

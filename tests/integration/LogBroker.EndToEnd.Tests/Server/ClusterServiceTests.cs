@@ -2,7 +2,7 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc;
-using LogBroker.Server.Services;
+using LogBroker.Server.GrpcApi;
 
 namespace LogBroker.EndToEnd.Tests;
 

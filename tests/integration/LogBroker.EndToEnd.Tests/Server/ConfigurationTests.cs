@@ -1,7 +1,7 @@
 using System.Collections;
 using System.Text.Json;
+using LogBroker.Server;
 using LogBroker.Server.Configuration;
-using LogBroker.Server.Process;
 using LogBroker.Server.Settings;
 
 namespace LogBroker.EndToEnd.Tests;

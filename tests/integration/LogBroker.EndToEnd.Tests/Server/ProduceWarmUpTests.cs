@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
-using LogBroker.Server.Services;
+using LogBroker.Server.GrpcApi;
 
 namespace LogBroker.EndToEnd.Tests;
 

@@ -1,7 +1,7 @@
 using Grpc.Core;
 using LogBroker.Coordinators;
 using LogBroker.Protocol.V1;
-using LogBroker.Server.Services;
+using LogBroker.Server.GrpcApi;
 
 namespace LogBroker.EndToEnd.Tests;
 

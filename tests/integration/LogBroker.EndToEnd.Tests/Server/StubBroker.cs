@@ -9,8 +9,9 @@ using LogBroker.Replication;
 using LogBroker.Rpc;
 using LogBroker.Rpc.Server;
 using LogBroker.Server.Configuration;
+using LogBroker.Server.GrpcApi;
 using LogBroker.Server.Security;
-using LogBroker.Server.Services;
+using LogBroker.Server.Settings;
 using LogBroker.Views;
 
 namespace LogBroker.EndToEnd.Tests;
@@ -185,7 +186,8 @@ internal sealed class StubNode : IAsyncDisposable
     {
         Broker = new StubBroker(nodeId);
         EffectiveConfig config = ConfigLoader.Load(null, new Dictionary<string, string>(), [], out _)!;
-        new ClusterService(Broker, new LocalNodeInfo(config, () => Address, () => TimeSpan.FromSeconds(7))).AddTo(services);
+        var facts = new LocalNodeInfo(config, () => Address, () => TimeSpan.FromSeconds(7), SharedSettings.Differences);
+        new ClusterService(Broker, facts).AddTo(services);
         new TopicsService(Broker).AddTo(services);
         _server = new GrpcServer(
             new()

@@ -1,6 +1,7 @@
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
 using LogBroker.Rpc;
+using LogBroker.Server.GrpcApi;
 using static LogBroker.EndToEnd.Tests.RawFetchStream;
 
 namespace LogBroker.EndToEnd.Tests;
@@ -66,7 +67,7 @@ public sealed class StreamFetchTests(ServerFixture fixture) : IAsyncDisposable
     [Fact]
     public void A_removal_delays_no_heartbeat()
     {
-        var partitions = new LogBroker.Server.Services.StreamedPartitions(new() { MinBytes = 100, MaxWaitMs = 5_000 });
+        var partitions = new LogBroker.Server.GrpcApi.StreamedPartitions(new() { MinBytes = 100, MaxWaitMs = 5_000 });
         Assert.Null(partitions.Apply(new() { Add = { Partition(1, _topic), Partition(2, _topic, 1) } }));
         Assert.Equal(5_000, partitions.NextFetch(1_000).WaitMsMax);
         Assert.Null(partitions.Apply(new() { Remove = { 2 } }));
@@ -78,7 +79,7 @@ public sealed class StreamFetchTests(ServerFixture fixture) : IAsyncDisposable
     [InlineData(true, 2)]
     public void A_backlog_keeps_other_partitions_out_of_a_fetch_unless_it_is_in_the_archive(bool isArchived, int partitionsFetched)
     {
-        var partitions = new LogBroker.Server.Services.StreamedPartitions(new());
+        var partitions = new LogBroker.Server.GrpcApi.StreamedPartitions(new());
         Assert.Null(partitions.Apply(new() { Add = { Partition(1, _topic), Partition(2, _topic, 1) } }));
         var backlog = new FetchedItem(null, new ModelSlice(new(0), new(10)), new(0), new(50), new(1)) { IsArchived = isArchived };
         var idle = new FetchedItem(null, Storage.LogSlice.Empty(new(0)), new(0), new(0), new(1));

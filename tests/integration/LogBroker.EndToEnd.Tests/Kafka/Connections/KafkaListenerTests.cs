@@ -6,6 +6,7 @@ using LogBroker.Server.Configuration;
 using LogBroker.Server.Kafka;
 using LogBroker.Server.Metrics;
 using LogBroker.Server.Settings;
+using LogBroker.Server.Wiring;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.EndToEnd.Tests;
@@ -24,7 +25,7 @@ public sealed class KafkaListenerTests
         string peers, bool isServed)
     {
         using Socket? taken = Take(UsualPort);
-        using var metrics = new ServerMetrics(TimeProvider.System);
+        using var metrics = new ServerMetrics(TimeProvider.System, commit: "");
         await using var listener = new KafkaListeners(
             OptionsOf(("Cluster:Peers", peers)), NoAuth.Authenticator, metrics, NullLoggerFactory.Instance);
         Assert.Null(await listener.OpenAsync(Handlers));
@@ -40,7 +41,7 @@ public sealed class KafkaListenerTests
     public async Task A_configured_address_must_be_free()
     {
         using Socket taken = Take(0)!;
-        using var metrics = new ServerMetrics(TimeProvider.System);
+        using var metrics = new ServerMetrics(TimeProvider.System, commit: "");
         BrokerOptions options = OptionsOf(("Listen:Kafka", taken.LocalEndPoint!.ToString()!));
         await using var listener = new KafkaListeners(options, NoAuth.Authenticator, metrics, NullLoggerFactory.Instance);
         Assert.Contains("in use by another process", (await listener.OpenAsync(Handlers))!);
@@ -50,7 +51,7 @@ public sealed class KafkaListenerTests
     [Fact]
     public async Task The_listener_reopens_at_the_same_address()
     {
-        using var metrics = new ServerMetrics(TimeProvider.System);
+        using var metrics = new ServerMetrics(TimeProvider.System, commit: "");
         await using var listener = new KafkaListeners(
             OptionsOf(("Listen:Kafka", "127.0.0.1:0")), NoAuth.Authenticator, metrics, NullLoggerFactory.Instance);
         await listener.OpenAsync(Handlers);
@@ -65,7 +66,7 @@ public sealed class KafkaListenerTests
     [Fact]
     public async Task Clients_get_the_advertised_address()
     {
-        using var metrics = new ServerMetrics(TimeProvider.System);
+        using var metrics = new ServerMetrics(TimeProvider.System, commit: "");
         BrokerOptions options = OptionsOf(("Listen:Kafka", "127.0.0.1:0"), ("Node:AdvertisedKafka", "broker.example:9092"));
         await using var listener = new KafkaListeners(options, NoAuth.Authenticator, metrics, NullLoggerFactory.Instance);
         await listener.OpenAsync(Handlers);
@@ -75,7 +76,7 @@ public sealed class KafkaListenerTests
     [Fact]
     public async Task A_disabled_listener_stays_closed()
     {
-        using var metrics = new ServerMetrics(TimeProvider.System);
+        using var metrics = new ServerMetrics(TimeProvider.System, commit: "");
         await using var listener = new KafkaListeners(
             OptionsOf(("Listen:Kafka", "")), NoAuth.Authenticator, metrics, NullLoggerFactory.Instance);
         Assert.Null(await listener.OpenAsync(Handlers));
