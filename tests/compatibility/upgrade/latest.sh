@@ -2,7 +2,7 @@
 # latest.sh [COMMIT]: a rolling upgrade from the latest release, and back. Its features are in use on old, mixed, new and again old nodes.
 # Each version also starts on the journal that a killed node of the other left, and a node of each version gets a flipped bit while the
 # cluster is mixed.
-# Guarantee: Rolling upgrades lose nothing
+# Guarantee: Planned changes lose nothing
 set -euo pipefail
 released=${1:-bbcba223}
 # shellcheck source=tests/compatibility/upgrade/released.bash

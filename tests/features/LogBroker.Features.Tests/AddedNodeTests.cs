@@ -9,7 +9,7 @@ public sealed class AddedNodeTests
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(90);
 
     [Fact]
-    [Guarantee("Moves lose nothing")]
+    [Guarantee("Planned changes lose nothing")]
     public async Task A_single_node_grows_to_three_and_goes_back()
     {
         await using LogBrokerTestServer broker = await StartAsync();
@@ -46,7 +46,7 @@ public sealed class AddedNodeTests
 
     /// <summary>All peers that the node knows are gone, and the one live node cannot be elected without its vote (R35).</summary>
     [HeavyFact]
-    [Guarantee("Moves lose nothing")]
+    [Guarantee("Planned changes lose nothing")]
     public async Task A_node_that_was_down_while_all_others_were_replaced_votes_for_an_unknown_node_and_catches_up()
     {
         await using LogBrokerTestServer broker = await StartAsync(new LogBrokerTestServerOptions { Nodes = 3 });

@@ -6,7 +6,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Features.Tests;
 
 /// <summary>When a topic refuses a record, the other records of its batch are still written.</summary>
-[Guarantee("A refused record fails alone")]
+[Guarantee("An error means not written")]
 public sealed class BadRecordTests
 {
     private const int Records = 3000;

@@ -33,7 +33,7 @@ public sealed class ConditionalAppendTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    [Guarantee("A conditional append is atomic")]
+    [Guarantee("A table equals its log")]
     public async Task Counters_that_are_compared_and_set_lose_nothing(int nodes)
     {
         await using LogBrokerTestServer broker = await ServerTests.StartAsync(new LogBrokerTestServerOptions { Nodes = nodes });

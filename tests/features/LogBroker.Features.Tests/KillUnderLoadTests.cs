@@ -1,7 +1,7 @@
 namespace LogBroker.Features.Tests;
 
 /// <summary>Fault 1, one node: kill -9 at random moments under load.</summary>
-[Guarantee("A killed broker recovers by itself")]
+[Guarantee("Acknowledged means durable")]
 public sealed class KillUnderLoadTests
 {
     private const int PartitionsCount = 3;

@@ -4,7 +4,7 @@ using LogBroker.Client;
 namespace LogBroker.Features.Tests;
 
 /// <summary><c>logbroker storage cut</c> on real directories.</summary>
-[Guarantee("A recovery shows its cost first")]
+[Guarantee("Damage is repaired from any replica")]
 public sealed class StorageCutTests
 {
     [Fact]

@@ -1,7 +1,7 @@
 namespace LogBroker.Features.Tests;
 
 /// <summary>An interrupted copy of a stopped node passed <c>storage verify</c>, because the segments that it had were intact.</summary>
-[Guarantee("A directory can be verified offline")]
+[Guarantee("Damage is repaired from any replica")]
 public sealed class VerifiedCopyTests
 {
     [Fact]

@@ -8,7 +8,7 @@
 # run.sh --archive [--seconds 10] [--seed N] [--report FILE] kills nodes and MinIO, then restores the cluster from its bucket.
 # run.sh --service [--rounds 4] [--seed N] [--report FILE] kills nodes under a hosted service, and restarts its instances.
 # run.sh --soak [--seconds 3600] [--seed N] [--report FILE] uses all features at once, and checks that a node's needs do not grow.
-# Guarantee: Moves lose nothing
+# Guarantee: Planned changes lose nothing
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
 configuration=${CONFIGURATION:-Release}

@@ -106,7 +106,7 @@ public sealed class InjectedBugTests
     [InlineData(901, 31, "LastCopyIsKept")]
     [InlineData(902, 4, "LastCopyIsKept")]
     [InlineData(907, 6, "NoWrongByte")]
-    [Guarantee("An accident on one node deletes nothing")]
+    [Guarantee("Only a rule or a command deletes records")]
     public void ASeedOfTheDefaultMixFindsTheBug(int script, int first, string invariant)
     {
         IEnumerable<int> seeds = Enumerable.Range(1, 1_000).Where(seed => MayFind(script, DefaultMix.Of((ulong)seed)));

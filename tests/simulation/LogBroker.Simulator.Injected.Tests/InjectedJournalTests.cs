@@ -5,7 +5,7 @@ using Xunit.Sdk;
 namespace LogBroker.Simulator.Injected.Tests;
 
 /// <summary>Crashing at every disk operation finds each bug that is injected into the journal.</summary>
-[Guarantee("A killed broker recovers by itself")]
+[Guarantee("Acknowledged means durable")]
 public sealed class InjectedJournalTests
 {
     [Theory]

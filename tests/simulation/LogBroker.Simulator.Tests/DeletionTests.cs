@@ -15,7 +15,7 @@ public sealed class DeletionTests
     /// had been acknowledged.
     /// </summary>
     [Fact]
-    [Guarantee("Retention and compaction remove only what is due")]
+    [Guarantee("Only a rule or a command deletes records")]
     public void RecordsThatAMajorityDeletedAreNotServedByALeaderThatStillHasToFlush()
     {
         for (ulong seed = 1; seed <= 12; seed++)
@@ -65,7 +65,7 @@ public sealed class DeletionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Guarantee("Retention and compaction remove only what is due")]
+    [Guarantee("Only a rule or a command deletes records")]
     public void ALeaderThatMissedADeletionReturnsOnlyLaterRecordsBeforeItsMarkerIsCommitted(bool allowsFollower)
     {
         int servedEarly = 0;

@@ -163,7 +163,7 @@ public sealed class FoundBugTests
     /// quiet followers kept old segments forever.
     /// </summary>
     [Fact]
-    [Guarantee("Retention and compaction remove only what is due")]
+    [Guarantee("Only a rule or a command deletes records")]
     public void DeletedRecordsStayDeletedUnderTheNextLeader()
     {
         Script script = Script.Start(3);
@@ -188,7 +188,7 @@ public sealed class FoundBugTests
 
     /// <summary>A node that missed a trim and is then elected learns the majority's log start from its followers' fetches.</summary>
     [Fact]
-    [Guarantee("Retention and compaction remove only what is due")]
+    [Guarantee("Only a rule or a command deletes records")]
     public void ALeaderThatWasDownLearnsTheLogStartFromItsFollowers()
     {
         Script script = Script.Start(3);

@@ -6,7 +6,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>Lag and in-sync replicas (R61), and the leaders' progress reports (R62).</summary>
-[Guarantee("Health counts only replicas that keep up")]
+[Guarantee("Planned changes lose nothing")]
 public sealed class LagTests
 {
     private static readonly TopicPartition Orders = new("orders", 0);

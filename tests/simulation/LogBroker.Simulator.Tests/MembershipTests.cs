@@ -118,7 +118,7 @@ public sealed class MembershipTests
 
     /// <summary>R34: the old voters continue without the new ones, and the move can be cancelled.</summary>
     [Fact]
-    [Guarantee("Moves lose nothing")]
+    [Guarantee("Planned changes lose nothing")]
     public void NewNodesThatDieDuringAMoveDoNotStopThePartition()
     {
         var scenario = new MoveScript(nodes: 3, spares: 2);
@@ -215,7 +215,7 @@ public sealed class MembershipTests
     /// <summary>The node that takes a step of the change loses power right after it, or in one of its next disk operations.</summary>
     [Fact]
     [Trait(TestTraits.Category, TestTraits.CrashPoints)]
-    [Guarantee("Moves lose nothing")]
+    [Guarantee("Planned changes lose nothing")]
     public void AMoveCompletesDespiteAPowerCutAtAnyStep()
     {
         bool wasCut = true;

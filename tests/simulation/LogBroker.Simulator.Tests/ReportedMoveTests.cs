@@ -7,7 +7,7 @@ namespace LogBroker.Simulator.Tests;
 /// S48 to S54 of docs/internals/replication.md: reassignment bugs of other systems. Each scenario ends with the move complete and all
 /// records served.
 /// </summary>
-[Guarantee("Moves lose nothing")]
+[Guarantee("Planned changes lose nothing")]
 public sealed class ReportedMoveTests
 {
     /// <summary>KAFKA-19975: the move waited for a dead replica that was to stay.</summary>

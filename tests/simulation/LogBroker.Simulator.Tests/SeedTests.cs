@@ -13,7 +13,6 @@ public sealed class SeedTests
     [Theory]
     [MemberData(nameof(FirstSeeds))]
     [Guarantee("Acknowledged means durable")]
-    [Guarantee("The record at an offset never changes")]
     [Guarantee("Consumers see committed records in order")]
     [Guarantee("Damage is repaired from any replica")]
     [Guarantee("A majority elects a leader")]
@@ -40,7 +39,7 @@ public sealed class SeedTests
     /// record is skipped.
     /// </summary>
     [Fact]
-    [Guarantee("A group has one owner for each partition")]
+    [Guarantee("Consumers see committed records in order")]
     public void InvariantsHoldWithConsumerGroups()
     {
         ClientCounts done = Done(RunAll(1, Swarm.OfAllGroups));
@@ -53,7 +52,6 @@ public sealed class SeedTests
     /// Tables match their logs, linearizable reads see all acknowledged writes, and a conditional append succeeds at most once.
     /// </summary>
     [Fact]
-    [Guarantee("A conditional append is atomic")]
     [Guarantee("A table equals its log")]
     public void InvariantsHoldWithTablesAndConditionalAppends()
     {
@@ -101,7 +99,7 @@ public sealed class SeedTests
 
     /// <summary>Compacted topics: replicas compact at different times, and no newest record of a key is ever gone.</summary>
     [Fact]
-    [Guarantee("Retention and compaction remove only what is due")]
+    [Guarantee("Only a rule or a command deletes records")]
     public void InvariantsHoldWithCompaction()
     {
         Assert.InRange(RunAll(1, Swarm.OfCompaction).Sum(r => r.Compactions), 4 * SeedsPerCase, int.MaxValue);
@@ -159,7 +157,7 @@ public sealed class SeedTests
     }
 
     [Fact]
-    [Guarantee("A clock jump deletes nothing at once")]
+    [Guarantee("Only a rule or a command deletes records")]
     public void TheSeedsDrawEveryKindOfFault()
     {
         Swarm[] swarms = [.. Enumerable.Range(1, 200).Select(s => DefaultMix.Of((ulong)s))];

@@ -4,7 +4,7 @@ using LogBroker.Rpc;
 namespace LogBroker.Peers.Tests;
 
 /// <summary>An authenticated peer that violates the protocol is disconnected, and logged once per period.</summary>
-[Guarantee("Malformed input does no harm")]
+[Guarantee("Overload does not stop a broker")]
 public sealed class ProtocolViolationTests : IAsyncLifetime
 {
     private TestNode? _node;

@@ -113,7 +113,7 @@ public sealed class HotCodecTests
     }
 
     [Fact]
-    [Guarantee("Malformed input does no harm")]
+    [Guarantee("Overload does not stop a broker")]
     public void Random_and_mutated_bytes_never_throw()
     {
         var random = new Random(17);

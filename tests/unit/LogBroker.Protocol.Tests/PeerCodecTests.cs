@@ -153,7 +153,7 @@ public sealed class PeerCodecTests
         Samples.Holds(Samples.Fields, Agrees).Check(4 * Runs);
 
     [Fact]
-    [Guarantee("Malformed input does no harm")]
+    [Guarantee("Overload does not stop a broker")]
     public void Random_and_mutated_bytes_never_throw()
     {
         var random = new Random(23);

@@ -152,7 +152,7 @@ public sealed class RecordPropertyTests
     }
 
     [Fact]
-    [Guarantee("Damaged bytes are never served")]
+    [Guarantee("Damage is repaired from any replica")]
     public void Every_flipped_bit_outside_the_offset_and_epoch_is_detected()
     {
         byte[] good = Batches.OfValues("one", "two");

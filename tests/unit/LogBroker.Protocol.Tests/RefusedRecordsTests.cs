@@ -1,7 +1,7 @@
 namespace LogBroker.Protocol.Tests;
 
 /// <summary>A refusal names exactly the records that have its fault, so that a client can send the others again.</summary>
-[Guarantee("A refused record fails alone")]
+[Guarantee("An error means not written")]
 public sealed class RefusedRecordsTests
 {
     private const long Late = Batches.Now + Limits.TimestampAheadMsMax + 1;

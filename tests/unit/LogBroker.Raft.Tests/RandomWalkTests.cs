@@ -39,7 +39,7 @@ public sealed class RandomWalkTests
     [InlineData(3, 3, 7000)]
     [InlineData(3, 1, 8000)]
     [InlineData(1, 1, 9000)]
-    [Guarantee("Moves lose nothing")]
+    [Guarantee("Planned changes lose nothing")]
     public void VotersChangeAndNothingIsLostOrStuck(int voters, int targetSizeMin, int firstSeed)
     {
         int seeds = TestEffort.Seeds(8);

@@ -5,7 +5,7 @@ namespace LogBroker.Raft.Tests;
 /// that each script fails when its rule is broken.
 /// </summary>
 [Guarantee("Acknowledged means durable")]
-[Guarantee("Moves lose nothing")]
+[Guarantee("Planned changes lose nothing")]
 public sealed class RegressionScriptTests
 {
     [Fact]

@@ -1,7 +1,7 @@
 namespace LogBroker.Raft.Tests;
 
 /// <summary>Scenarios with pinned transcripts: what is sent, stored and counted, step by step.</summary>
-[Guarantee("A stale leader acknowledges nothing")]
+[Guarantee("Acknowledged means durable")]
 [Guarantee("A majority elects a leader")]
 public sealed class ScriptTests
 {

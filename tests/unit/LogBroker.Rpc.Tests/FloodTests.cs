@@ -5,7 +5,7 @@ using LogBroker.Rpc.Tests.Interop;
 namespace LogBroker.Rpc.Tests;
 
 /// <summary>Input 48: a flooding client costs bounded memory, and other clients are served during and after the flood.</summary>
-[Guarantee("Malformed input does no harm")]
+[Guarantee("Overload does not stop a broker")]
 public sealed class FloodTests
 {
     private const string UnaryPath = "/grpc.testing.TestService/UnaryCall";

@@ -7,7 +7,7 @@ namespace LogBroker.Features.Tests;
 /// Tests each feature after a restore, and after a recovery whose survivor missed the second half of the writes. Each case uses the
 /// feature, and returns the checks to run afterwards.
 /// </summary>
-[Guarantee("The archive keeps its last copies")]
+[Guarantee("Only a rule or a command deletes records")]
 public sealed class DisasterFeatureTests : IAsyncDisposable
 {
     private const string Archived = "-c remote.storage.enable=true";

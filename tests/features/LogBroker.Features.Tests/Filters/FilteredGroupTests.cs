@@ -10,7 +10,7 @@ namespace LogBroker.Features.Tests.Filters;
 
 /// <summary>Each test has a topic, and a group of the same name.</summary>
 [Collection(nameof(FilteredRecords))]
-[Guarantee("A filter delivers exactly the matches")]
+[Guarantee("Consumers see committed records in order")]
 public sealed class FilteredGroupTests(HandlerBroker broker)
 {
     private LogBrokerClient Client => broker.Client;

@@ -9,7 +9,7 @@ using static LogBroker.Features.Tests.Queues.TestQueues;
 namespace LogBroker.Features.Tests.Filters;
 
 [Collection(nameof(FilteredRecords))]
-[Guarantee("A filter delivers exactly the matches")]
+[Guarantee("Consumers see committed records in order")]
 public sealed class FilteredQueueTests(HandlerBroker broker)
 {
     private LogBrokerClient Client => broker.Client;

@@ -15,7 +15,7 @@ using FetchedPartition = LogBroker.Protocol.V1.FetchedPartition;
 namespace LogBroker.Features.Tests.Filters;
 
 [Collection(nameof(FilteredRecords))]
-[Guarantee("A filter delivers exactly the matches")]
+[Guarantee("Consumers see committed records in order")]
 public sealed class FilteredReadTests(HandlerBroker broker)
 {
     private LogBrokerClient Client => broker.Client;

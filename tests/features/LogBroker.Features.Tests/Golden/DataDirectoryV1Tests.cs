@@ -6,7 +6,7 @@ namespace LogBroker.Features.Tests;
 /// Every version must open this data directory of format version 1, which a broker left after a clean shutdown.
 /// tests/golden/data-directory-v1/README.md describes it.
 /// </summary>
-[Guarantee("Rolling upgrades lose nothing")]
+[Guarantee("Planned changes lose nothing")]
 public sealed class DataDirectoryV1Tests
 {
     internal const string Name = "data-directory-v1";

@@ -9,7 +9,7 @@ namespace LogBroker.Features.Tests;
 /// Every version must open this data directory of format version 2, from a node that replaced the only other node.
 /// tests/golden/data-directory-v2/README.md describes it.
 /// </summary>
-[Guarantee("Rolling upgrades lose nothing")]
+[Guarantee("Planned changes lose nothing")]
 public sealed class DataDirectoryV2Tests
 {
     internal const string Name = "data-directory-v2";

@@ -3,7 +3,7 @@ using static LogBroker.Features.Tests.JournaledDirectory;
 namespace LogBroker.Features.Tests;
 
 /// <summary>A data directory of format version 5, with a journal. tests/golden/data-directory-v5/README.md says what is in it.</summary>
-[Guarantee("A killed broker recovers by itself")]
+[Guarantee("Acknowledged means durable")]
 public sealed class DataDirectoryV5Tests
 {
     private const string Name = "data-directory-v5";

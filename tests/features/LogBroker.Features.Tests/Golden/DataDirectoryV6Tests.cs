@@ -6,7 +6,7 @@ namespace LogBroker.Features.Tests;
 /// A data directory of format version 6, whose journal has a checksum in each sector. tests/golden/data-directory-v6/README.md
 /// describes it.
 /// </summary>
-[Guarantee("A killed broker recovers by itself")]
+[Guarantee("Acknowledged means durable")]
 public sealed class DataDirectoryV6Tests
 {
     private const string Name = "data-directory-v6";

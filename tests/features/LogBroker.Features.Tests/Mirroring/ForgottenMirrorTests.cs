@@ -5,7 +5,7 @@ using LogBroker.Mirror.Source;
 namespace LogBroker.Features.Tests.Mirroring;
 
 /// <summary>A mirror that outlives a promotion brings back nothing that the target has deleted.</summary>
-[Guarantee("A mirror copies each record once")]
+[Guarantee("Planned changes lose nothing")]
 public sealed class ForgottenMirrorTests : MirrorScenario
 {
     [Theory]

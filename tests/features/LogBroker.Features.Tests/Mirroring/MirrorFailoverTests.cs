@@ -1,7 +1,7 @@
 namespace LogBroker.Features.Tests.Mirroring;
 
 /// <summary>Mirrors into a cluster of three nodes.</summary>
-[Guarantee("A mirror copies each record once")]
+[Guarantee("Planned changes lose nothing")]
 public sealed class MirrorFailoverTests() : MirrorScenario(nodes: 3)
 {
     [HeavyFact]

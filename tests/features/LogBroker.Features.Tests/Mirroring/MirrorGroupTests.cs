@@ -3,7 +3,7 @@ using Confluent.Kafka;
 namespace LogBroker.Features.Tests.Mirroring;
 
 /// <summary>Groups continue at exactly their next record.</summary>
-[Guarantee("A mirror copies each record once")]
+[Guarantee("Planned changes lose nothing")]
 public sealed class MirrorGroupTests : MirrorScenario
 {
     /// <summary>strimzi-kafka-operator 9847: MirrorMaker translates 50 to 1.</summary>

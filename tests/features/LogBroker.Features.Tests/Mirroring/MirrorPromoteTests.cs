@@ -5,7 +5,7 @@ using LogBroker.Mirror.Promoting;
 namespace LogBroker.Features.Tests.Mirroring;
 
 /// <summary>A promotion never loses a record without reporting it.</summary>
-[Guarantee("A mirror copies each record once")]
+[Guarantee("Planned changes lose nothing")]
 public sealed class MirrorPromoteTests : MirrorScenario
 {
     [Fact]

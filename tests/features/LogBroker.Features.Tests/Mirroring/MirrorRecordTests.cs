@@ -7,7 +7,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Features.Tests.Mirroring;
 
 /// <summary>Records keep their offsets, and a partition that cannot continue does not stop the others.</summary>
-[Guarantee("A mirror copies each record once")]
+[Guarantee("Planned changes lose nothing")]
 public sealed class MirrorRecordTests : MirrorScenario
 {
     [Fact]

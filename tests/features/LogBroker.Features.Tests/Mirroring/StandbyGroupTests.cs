@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Features.Tests.Mirroring;
 
 /// <summary>A group moves topic by topic, and a planned switch never lets it repeat records in silence.</summary>
-[Guarantee("A mirror copies each record once")]
+[Guarantee("Planned changes lose nothing")]
 public sealed class StandbyGroupTests : StandbyScenario
 {
     /// <summary>redpanda-data/docs 1467: two services share a group id.</summary>

@@ -9,7 +9,7 @@ namespace LogBroker.Features.Tests.Moves;
 public sealed class ReplacedClusterTests
 {
     [HeavyFact]
-    [Guarantee("Moves lose nothing")]
+    [Guarantee("Planned changes lose nothing")]
     public async Task Clients_continue_when_all_their_bootstrap_nodes_are_replaced()
     {
         await using var cluster = await LogBrokerTestServer.StartAsync(new LogBrokerTestServerOptions { Nodes = 3, ServesKafka = true });

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Features.Tests;
 
 /// <summary>With Storage:VerifyReads=false, either the client or the broker still finds a changed byte.</summary>
-[Guarantee("Damaged bytes are never served")]
+[Guarantee("Damage is repaired from any replica")]
 public sealed class UnverifiedReadTests : IAsyncLifetime
 {
     private LogBrokerTestServer _broker = null!;

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Features.Tests.Registry;
 
 /// <summary>Enforcement on leaders whose metadata is behind the controller's.</summary>
-[Guarantee("An enforced schema admits no violation")]
+[Guarantee("An error means not written")]
 public sealed class EnforcementClusterTests() : EnforcementScenario(nodes: 3)
 {
     [HeavyFact]

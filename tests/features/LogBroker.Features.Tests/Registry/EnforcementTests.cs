@@ -9,7 +9,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Features.Tests.Registry;
 
 /// <summary>The records that a topic with schema enforcement accepts, and its errors for the others.</summary>
-[Guarantee("An enforced schema admits no violation")]
+[Guarantee("An error means not written")]
 public sealed class EnforcementTests() : EnforcementScenario(nodes: 1)
 {
     public static TheoryData<SchemaFormat> Formats => [SchemaFormat.Avro, SchemaFormat.Protobuf, SchemaFormat.Json];

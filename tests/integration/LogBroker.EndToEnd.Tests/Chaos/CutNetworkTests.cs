@@ -29,7 +29,7 @@ public sealed class CutNetworkTests
     }
 
     [HeavyFact]
-    [Guarantee("A stale leader acknowledges nothing")]
+    [Guarantee("Acknowledged means durable")]
     public Task Fault22_a_leader_that_cannot_receive_or_cannot_send_is_replaced() =>
         ScenarioTest.RunAsync(ScenarioTest.Small with { HasProxies = true }, faults: 2, leaderChanges: 2, async scenario =>
         {

@@ -10,7 +10,7 @@ namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>Fault 1 on three nodes, and the loss of two nodes of three.</summary>
 [Collection(ScenarioDefinition.Name)]
-[Guarantee("Rolling upgrades lose nothing")]
+[Guarantee("Planned changes lose nothing")]
 public sealed class KilledNodesTests
 {
     [Fact]

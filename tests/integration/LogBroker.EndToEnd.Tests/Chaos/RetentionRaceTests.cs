@@ -7,7 +7,7 @@ namespace LogBroker.EndToEnd.Tests;
 /// Fault 36: segments of 64 KiB are compacted and deleted continuously, while they are read from both ends and leaders are killed. Only
 /// eligible records are removed, and every gap that a reader sees is reported to it.
 /// </summary>
-[Guarantee("Retention and compaction remove only what is due")]
+[Guarantee("Only a rule or a command deletes records")]
 public sealed class RetentionRaceTests
 {
     private const int Rounds = 3;

@@ -6,8 +6,8 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class ScheduledFaultsTests
 {
     [HeavyFact]
-    [Guarantee("Offsets follow real time")]
-    [Guarantee("The record at an offset never changes")]
+    [Guarantee("No duplicates and no reordering")]
+    [Guarantee("Consumers see committed records in order")]
     public async Task A_run_under_seeded_random_faults_has_no_anomaly()
     {
         var settings = new RunSettings

@@ -17,7 +17,7 @@ public sealed class StoppedNodesTests
         });
 
     [Fact]
-    [Guarantee("A stale leader acknowledges nothing")]
+    [Guarantee("Acknowledged means durable")]
     public Task Fault19_a_paused_leader_is_fenced_when_it_resumes() =>
         ScenarioTest.RunAsync(ScenarioTest.Small, faults: 1, leaderChanges: 1, async scenario =>
         {
@@ -32,7 +32,7 @@ public sealed class StoppedNodesTests
         });
 
     [Fact]
-    [Guarantee("A slow reader delays no other")]
+    [Guarantee("Overload does not stop a broker")]
     public Task Fault20_a_paused_follower_and_a_stalled_consumer_do_not_delay_others() =>
         ScenarioTest.RunAsync(ScenarioTest.Small, faults: 2, leaderChanges: 0, async scenario =>
         {

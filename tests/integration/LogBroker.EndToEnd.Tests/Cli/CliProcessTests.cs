@@ -4,7 +4,7 @@ namespace LogBroker.EndToEnd.Tests.Cli;
 
 /// <summary>The CLI as a real process: signals, broken pipes, and offline access to a data directory.</summary>
 [Collection(CliBrokerDefinition.Name)]
-[Guarantee("A directory can be verified offline")]
+[Guarantee("Damage is repaired from any replica")]
 public sealed partial class CliProcessTests(CliBroker broker)
 {
     /// <summary>The broker's address and the timeout as flags, for shells that lack the test's environment.</summary>

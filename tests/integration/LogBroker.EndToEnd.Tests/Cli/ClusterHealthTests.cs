@@ -23,7 +23,7 @@ public sealed class ClusterHealthTests
     [Theory]
     [InlineData("orders", 1)]
     [InlineData("__consumer_offsets", 0)]
-    [Guarantee("Health counts only replicas that keep up")]
+    [Guarantee("Planned changes lose nothing")]
     public void A_partition_without_a_report_is_not_healthy(string topic, int leader)
     {
         NodeReport[] responses = Reports.Healthy;

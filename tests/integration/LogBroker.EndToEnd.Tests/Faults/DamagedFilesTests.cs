@@ -97,7 +97,7 @@ public sealed class DamagedFilesTests(WrittenDirectory written) : IClassFixture<
     [InlineData("empty")]
     [InlineData("flip")]
     [InlineData("remove")]
-    [Guarantee("An accident on one node deletes nothing")]
+    [Guarantee("Only a rule or a command deletes records")]
     public async Task Fault14_a_damaged_identity_file_refuses_the_start_and_changes_nothing(string how)
     {
         using var directory = written.Copy();

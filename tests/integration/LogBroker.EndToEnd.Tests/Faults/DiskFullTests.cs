@@ -10,7 +10,7 @@ public sealed class DiskFullTests
     private const int ValueBytes = 60_000;
 
     [Fact]
-    [Guarantee("A full disk stops only producers")]
+    [Guarantee("Overload does not stop a broker")]
     public async Task Fault11_a_disk_that_others_fill_to_the_last_byte_loses_nothing_acknowledged()
     {
         using var directory = new TestDirectory();

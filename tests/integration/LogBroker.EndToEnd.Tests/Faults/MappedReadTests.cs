@@ -43,7 +43,7 @@ public sealed class MappedReadTests
     }
 
     [HeavyFact]
-    [Guarantee("Open files do not limit partitions")]
+    [Guarantee("Overload does not stop a broker")]
     public async Task Fault39_all_of_70000_segments_are_read()
     {
         const int Partitions = 70;
@@ -80,7 +80,7 @@ public sealed class MappedReadTests
     }
 
     [Fact]
-    [Guarantee("Open files do not limit partitions")]
+    [Guarantee("Overload does not stop a broker")]
     public async Task Fault39_a_hundred_readers_share_16_mappings()
     {
         await using var server = await ServerProcess.StartAsync(arguments: ["--storage:maxmappings", "16"]);
@@ -100,7 +100,7 @@ public sealed class MappedReadTests
     [InlineData("mapped", "1MiB")]
     [InlineData("mapped", "1GiB")]
     [InlineData("copied", "1MiB")]
-    [Guarantee("A failed read does not end the process")]
+    [Guarantee("Damage is repaired from any replica")]
     public async Task Fault40_a_segment_truncated_between_two_reads_quarantines_only_its_partition(string reads, string segmentBytes)
     {
         await using var server = await ServerProcess.StartAsync(arguments: ["--storage:reads", reads]);
@@ -128,7 +128,7 @@ public sealed class MappedReadTests
     [InlineData("retention")]
     [InlineData("compaction")]
     [InlineData("deletion")]
-    [Guarantee("A full disk stops only producers")]
+    [Guarantee("Overload does not stop a broker")]
     public async Task Fault41_a_stalled_reader_holds_disk_space_only_until_its_time_limit(string removal)
     {
         await using var server = await ServerProcess.StartAsync(arguments:

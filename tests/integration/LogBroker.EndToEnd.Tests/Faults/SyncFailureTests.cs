@@ -5,7 +5,7 @@ using LogBroker.Rpc;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>Faults 9 and 18: syncs that fail or are slow.</summary>
-[Guarantee("A failed write ends the process")]
+[Guarantee("Acknowledged means durable")]
 public sealed class SyncFailureTests
 {
     private const int Eio = 5;

@@ -1,7 +1,7 @@
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>Opens three nodes whose metadata marks no feature. tests/golden/cluster-0.5.0/README.md says what they hold.</summary>
-[Guarantee("Rolling upgrades lose nothing")]
+[Guarantee("Planned changes lose nothing")]
 public sealed class ClusterWithoutFeaturesTests
 {
     private string _servers = "";

@@ -7,7 +7,7 @@ namespace LogBroker.EndToEnd.Tests;
 /// must continue their logs and producers, and create groups on their records. tests/golden/before-groups/README.md describes their
 /// contents, and the write.sh next to it creates them.
 /// </summary>
-[Guarantee("Rolling upgrades lose nothing")]
+[Guarantee("Planned changes lose nothing")]
 public sealed class DirectoryBeforeGroupsTests
 {
     private const string SingleNode = "before-groups/lone";

@@ -4,7 +4,7 @@ using LogBroker.Client;
 namespace LogBroker.EndToEnd.Tests.Groups;
 
 /// <summary>Three nodes, and the one that coordinates a group is killed with SIGKILL while the group consumes.</summary>
-[Guarantee("A group has one owner for each partition")]
+[Guarantee("Consumers see committed records in order")]
 public sealed class CoordinatorFailoverTests
 {
     private const int Members = 3;

@@ -5,7 +5,7 @@ namespace LogBroker.EndToEnd.Tests.Groups;
 
 /// <summary>Consumer groups on a real broker, with members that join, are killed, and throw.</summary>
 [Collection(Cli.CliBrokerDefinition.Name)]
-[Guarantee("A group has one owner for each partition")]
+[Guarantee("Consumers see committed records in order")]
 public sealed class GroupProcessTests(Cli.CliBroker broker)
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);

@@ -11,7 +11,7 @@ public sealed class RebalanceStormTests
     [HeavyTheory]
     [InlineData(1)]
     [InlineData(3)]
-    [Guarantee("A group has one owner for each partition")]
+    [Guarantee("Consumers see committed records in order")]
     public async Task Fault35_no_record_is_skipped_and_a_fenced_member_cannot_commit(int nodes)
     {
         var settings = new StormSettings { Seed = 35, Time = TestEffort.Length(TimeSpan.FromSeconds(8)), NodesCount = nodes };

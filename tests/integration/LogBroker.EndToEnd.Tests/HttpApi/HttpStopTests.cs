@@ -4,7 +4,7 @@ using System.Text;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>The gRPC port closed under the HTTP requests that were using it, and they failed.</summary>
-[Guarantee("A stop is clean")]
+[Guarantee("Planned changes lose nothing")]
 public sealed class HttpStopTests
 {
     [Fact]

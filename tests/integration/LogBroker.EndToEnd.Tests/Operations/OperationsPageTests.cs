@@ -9,7 +9,7 @@ public sealed class OperationsPageTests
     private static readonly TimeSpan WaitLimit = TimeSpan.FromMinutes(8);
 
     [HeavyFact]
-    [Guarantee("Moves lose nothing")]
+    [Guarantee("Planned changes lose nothing")]
     public Task Fault34_a_dead_machine_is_replaced_in_three_commands_and_another_may_fail_then() => TypeAsync("dead");
 
     [HeavyFact]

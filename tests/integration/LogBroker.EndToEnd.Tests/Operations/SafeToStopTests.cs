@@ -7,7 +7,7 @@ using LogBroker.Server.Stopping;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>The check before a node stops: its rule, the command, and the hook for Kubernetes.</summary>
-[Guarantee("Health counts only replicas that keep up")]
+[Guarantee("Planned changes lose nothing")]
 public sealed class SafeToStopTests
 {
     [Theory]

@@ -11,7 +11,7 @@ namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>Input that is not gRPC, or declares a wrong length, on the ports of a real broker.</summary>
 [Collection(ServerDefinition.Name)]
-[Guarantee("Malformed input does no harm")]
+[Guarantee("Overload does not stop a broker")]
 public sealed class BadConnectionTests(ServerFixture fixture) : IAsyncDisposable
 {
     private static readonly TimeSpan CloseTime = TimeSpan.FromSeconds(20);
@@ -52,7 +52,7 @@ public sealed class BadConnectionTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    [Guarantee("Requests hold bounded memory")]
+    [Guarantee("Overload does not stop a broker")]
     public async Task Input22_a_length_of_4_GiB_is_refused_without_allocating()
     {
         long before = await WorkingSetAsync();

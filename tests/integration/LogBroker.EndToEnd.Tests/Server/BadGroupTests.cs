@@ -5,7 +5,7 @@ namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>Bad input to groups over gRPC.</summary>
 [Collection(ServerDefinition.Name)]
-[Guarantee("Malformed input does no harm")]
+[Guarantee("Overload does not stop a broker")]
 public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
 {
     private readonly TestClient _client = new(fixture.Server);
@@ -37,7 +37,7 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    [Guarantee("A group has one owner for each partition")]
+    [Guarantee("Consumers see committed records in order")]
     public async Task Input38_old_epochs_and_unknown_members_are_refused()
     {
         await _client.CreateTopicAsync("row38");

@@ -9,7 +9,7 @@ namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>Bad input on the produce stream over gRPC.</summary>
 [Collection(ServerDefinition.Name)]
-[Guarantee("Malformed input does no harm")]
+[Guarantee("Overload does not stop a broker")]
 public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
 {
     private readonly TestClient _client = new(fixture.Server);
@@ -60,7 +60,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    [Guarantee("Damaged bytes are never served")]
+    [Guarantee("Damage is repaired from any replica")]
     public async Task Input18_a_wrong_checksum_is_refused()
     {
         string topic = await TopicAsync();

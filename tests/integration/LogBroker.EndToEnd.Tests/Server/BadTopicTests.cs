@@ -5,7 +5,7 @@ namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>Bad input about topics over gRPC.</summary>
 [Collection(ServerDefinition.Name)]
-[Guarantee("Malformed input does no harm")]
+[Guarantee("Overload does not stop a broker")]
 public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
 {
     private readonly TestClient _client = new(fixture.Server);

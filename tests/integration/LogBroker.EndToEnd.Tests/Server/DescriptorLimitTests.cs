@@ -3,7 +3,7 @@ namespace LogBroker.EndToEnd.Tests;
 /// <summary>
 /// More partitions than the open file limit. The broker used to crash with "Out of memory" after creating them, and at each start.
 /// </summary>
-[Guarantee("Open files do not limit partitions")]
+[Guarantee("Overload does not stop a broker")]
 public sealed class DescriptorLimitTests
 {
     private const string Limiter = "/usr/bin/prlimit";

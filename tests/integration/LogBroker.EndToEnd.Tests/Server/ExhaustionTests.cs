@@ -159,7 +159,7 @@ public sealed class ExhaustionTests
     }
 
     [HeavyFact]
-    [Guarantee("Requests hold bounded memory")]
+    [Guarantee("Overload does not stop a broker")]
     public async Task Fault31_the_broker_survives_many_large_batches_under_a_memory_limit()
     {
         await using var server = await ServerProcess.StartAsync(
@@ -217,7 +217,7 @@ public sealed class ExhaustionTests
     }
 
     [Fact]
-    [Guarantee("A slow reader delays no other")]
+    [Guarantee("Overload does not stop a broker")]
     public async Task Fault28_idle_and_slow_connections_do_not_block_other_clients()
     {
         await using var server = await ServerProcess.StartAsync(

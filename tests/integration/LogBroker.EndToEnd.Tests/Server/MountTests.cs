@@ -10,7 +10,7 @@ public sealed class MountTests
     private static readonly TimeSpan ResumeTime = TimeSpan.FromSeconds(60);
 
     [Fact]
-    [Guarantee("A full disk stops only producers")]
+    [Guarantee("Overload does not stop a broker")]
     public async Task Fault11_a_full_disk_refuses_only_producers_and_writes_resume_without_a_restart()
     {
         using var directory = new TestDirectory();
@@ -57,7 +57,7 @@ public sealed class MountTests
     }
 
     [Fact]
-    [Guarantee("A failed write ends the process")]
+    [Guarantee("Acknowledged means durable")]
     public async Task Fault10_a_disk_that_fails_accepted_writes_ends_the_process()
     {
         if (!File.Exists("/usr/sbin/mkfs.ext4"))

@@ -9,7 +9,7 @@ public sealed class ProduceStreamTests
 {
     /// <summary>A client that sent and never read its acks once made the broker keep all of them.</summary>
     [Fact]
-    [Guarantee("Requests hold bounded memory")]
+    [Guarantee("Overload does not stop a broker")]
     public async Task A_client_that_does_not_read_its_acks_gets_backpressure()
     {
         var limits = new StreamLimits(2, 1024, TimeSpan.FromHours(1), TimeSpan.FromSeconds(1), TimeProvider.System);

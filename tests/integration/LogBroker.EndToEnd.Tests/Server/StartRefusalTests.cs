@@ -42,7 +42,7 @@ public sealed class StartRefusalTests
     }
 
     [Fact]
-    [Guarantee("A wrong data directory is refused")]
+    [Guarantee("Only a rule or a command deletes records")]
     public async Task Input50_a_foreign_directory_is_refused_and_left_unchanged()
     {
         using var directory = new TestDirectory();
@@ -55,7 +55,7 @@ public sealed class StartRefusalTests
     }
 
     [Fact]
-    [Guarantee("A wrong data directory is refused")]
+    [Guarantee("Only a rule or a command deletes records")]
     public async Task Input51_a_directory_of_a_newer_version_or_another_node_is_refused()
     {
         using var directory = new TestDirectory();
@@ -80,7 +80,7 @@ public sealed class StartRefusalTests
     }
 
     [Fact]
-    [Guarantee("A wrong data directory is refused")]
+    [Guarantee("Only a rule or a command deletes records")]
     public async Task Fault38_a_second_process_on_one_directory_is_refused()
     {
         await using var first = await ServerProcess.StartAsync();
@@ -93,7 +93,7 @@ public sealed class StartRefusalTests
     }
 
     [Fact]
-    [Guarantee("A wrong data directory is refused")]
+    [Guarantee("Only a rule or a command deletes records")]
     public async Task Fault38_the_copied_directory_of_another_node_is_refused()
     {
         using var directory = new TestDirectory();

@@ -7,7 +7,7 @@ using LogBroker.Rpc;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>After a signal the broker finishes requests in flight, trims its logs, and exits with 0.</summary>
-[Guarantee("A stop is clean")]
+[Guarantee("Planned changes lose nothing")]
 public sealed class StopTests
 {
     private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(10);

@@ -6,7 +6,7 @@ using static LogBroker.Simulator.Tests.AccidentScript;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>The rules of docs/internals/defaults.md.</summary>
-[Guarantee("An accident on one node deletes nothing")]
+[Guarantee("Only a rule or a command deletes records")]
 public sealed class DefaultsTests
 {
     private const string Retention = "retention.ms";

@@ -6,7 +6,7 @@ using static LogBroker.Simulator.Tests.AccidentScript;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>In a cluster, a batch without an intact copy cost all later records (R70 in docs/internals/replication.md).</summary>
-[Guarantee("A recovery shows its cost first")]
+[Guarantee("Damage is repaired from any replica")]
 public sealed class EmptiedBatchesTests
 {
     [Theory]
@@ -66,7 +66,7 @@ public sealed class EmptiedBatchesTests
     }
 
     [Fact]
-    [Guarantee("A failed read does not end the process")]
+    [Guarantee("Damage is repaired from any replica")]
     public void R70_ADirectoryThatCannotBeListedEndsNoNode()
     {
         using var script = Start(3, [2]);

@@ -9,7 +9,7 @@ namespace LogBroker.Simulator.Tests;
 /// Tolerance" (FAST 2017). Lower efforts take a sample of the table.
 /// </summary>
 [Trait("Category", TestTraits.Damages)]
-[Guarantee("An accident on one node deletes nothing")]
+[Guarantee("Only a rule or a command deletes records")]
 public sealed class FileDamageTests
 {
     private static readonly Lazy<PopulatedCluster> Replicated = new(() => new PopulatedCluster(nodes: 3, replicas: 3));

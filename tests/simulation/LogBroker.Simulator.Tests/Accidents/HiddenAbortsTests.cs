@@ -4,7 +4,7 @@ using static LogBroker.Simulator.Tests.PopulatedCluster;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>A single node that became a cluster lowered its format version, and then served aborted records as committed (T25).</summary>
-[Guarantee("An accident on one node deletes nothing")]
+[Guarantee("Only a rule or a command deletes records")]
 public sealed class HiddenAbortsTests
 {
     private static readonly Lazy<PopulatedCluster> Data = new(() => new PopulatedCluster(nodes: 1, replicas: 1));

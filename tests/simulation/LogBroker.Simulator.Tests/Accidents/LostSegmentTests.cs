@@ -9,7 +9,7 @@ namespace LogBroker.Simulator.Tests;
 /// Regression tests: all nodes mistook a missing first segment for a trim, and a damaged log was deleted before another replica was known
 /// to have its records.
 /// </summary>
-[Guarantee("An accident on one node deletes nothing")]
+[Guarantee("Only a rule or a command deletes records")]
 public sealed class LostSegmentTests
 {
     [Theory]

@@ -6,7 +6,7 @@ using static LogBroker.Simulator.Tests.AccidentScript;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>Partitions that had lost their majority waited for a leader forever, while all nodes ran (R58, R59).</summary>
-[Guarantee("A recovery shows its cost first")]
+[Guarantee("Damage is repaired from any replica")]
 public sealed class PartitionRecoveryTests
 {
     [Theory]

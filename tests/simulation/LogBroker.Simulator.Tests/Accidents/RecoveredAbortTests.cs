@@ -6,7 +6,7 @@ using static LogBroker.Simulator.Tests.AccidentScript;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>A log went back to before an abort marker, and the producer's next commit made the aborted record visible (R63, T28).</summary>
-[Guarantee("A recovery shows its cost first")]
+[Guarantee("Damage is repaired from any replica")]
 public sealed class RecoveredAbortTests
 {
     private static readonly TopicPartition Coordinator = new(TransactionsTopic.Name, 0);

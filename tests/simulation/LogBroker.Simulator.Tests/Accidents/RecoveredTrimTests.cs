@@ -6,7 +6,7 @@ using static LogBroker.Simulator.Tests.AccidentScript;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>A recovery continued from a replica that had missed a trim, and served the deleted records again (R63).</summary>
-[Guarantee("A recovery shows its cost first")]
+[Guarantee("Damage is repaired from any replica")]
 public sealed class RecoveredTrimTests
 {
     [Fact]

@@ -155,7 +155,7 @@ public sealed class RepairTests
     }
 
     [Fact]
-    [Guarantee("A failed read does not end the process")]
+    [Guarantee("Damage is repaired from any replica")]
     public void ASegmentThatBecomesUnreadableAtAnyReadOfAReplayIsReplaced()
     {
         for (int goodReads = 0; ; goodReads++)

@@ -5,7 +5,7 @@ using static LogBroker.Simulator.Tests.AccidentScript;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>What a single node does after <c>logbroker storage cut</c> (R71 in docs/internals/replication.md).</summary>
-[Guarantee("A recovery shows its cost first")]
+[Guarantee("Damage is repaired from any replica")]
 public sealed class RequestedCutTests
 {
     private const int NotCut = 3223;

@@ -6,7 +6,7 @@ using static LogBroker.Simulator.Tests.AccidentScript;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>One flipped bit made every later record of a single node unreadable (R70 in docs/internals/replication.md).</summary>
-[Guarantee("A recovery shows its cost first")]
+[Guarantee("Damage is repaired from any replica")]
 public sealed class SingleNodeRecoveryTests
 {
     [Theory]

@@ -8,7 +8,7 @@ namespace LogBroker.Simulator.Tests;
 /// Node 3 returns from a copy that has a key whose tombstone has expired since. It used to keep the key, and served it as the leader (C7 in
 /// docs/internals/replication.md).
 /// </summary>
-[Guarantee("Retention and compaction remove only what is due")]
+[Guarantee("Only a rule or a command deletes records")]
 public sealed class StaleCompactedLogTests
 {
     private const int Discarded = 3048;

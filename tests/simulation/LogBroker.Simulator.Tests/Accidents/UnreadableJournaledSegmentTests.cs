@@ -5,7 +5,7 @@ using static LogBroker.Simulator.Tests.AccidentScript;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>A read error in a segment with records in the journal failed the node's start (J6 in docs/internals/storage.md).</summary>
-[Guarantee("A killed broker recovers by itself")]
+[Guarantee("Acknowledged means durable")]
 public sealed class UnreadableJournaledSegmentTests
 {
     private const int JournalDamaged = 2008;

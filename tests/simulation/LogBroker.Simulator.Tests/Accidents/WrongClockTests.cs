@@ -5,7 +5,7 @@ using static LogBroker.Simulator.Tests.AccidentScript;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>A node that booted a month ahead deleted fresh records on all nodes, and one that was behind refused good ones (R60).</summary>
-[Guarantee("An accident on one node deletes nothing")]
+[Guarantee("Only a rule or a command deletes records")]
 public sealed class WrongClockTests
 {
     private const long DayMs = 24 * 3600 * 1000;
@@ -49,7 +49,7 @@ public sealed class WrongClockTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    [Guarantee("A clock jump deletes nothing at once")]
+    [Guarantee("Only a rule or a command deletes records")]
     public void NodesThatAllStartAMonthAheadDeleteNothing(int nodes)
     {
         int[] all = [.. Enumerable.Range(1, nodes)];
@@ -64,7 +64,7 @@ public sealed class WrongClockTests
     }
 
     [Fact]
-    [Guarantee("A clock jump deletes nothing at once")]
+    [Guarantee("Only a rule or a command deletes records")]
     public void ANodeWithANewDiskHoldsTheJumpThatItsPeersHold()
     {
         using var script = Start(3, [1, 2, 3]);
@@ -121,7 +121,7 @@ public sealed class WrongClockTests
     [InlineData(1, true)]
     [InlineData(3, false)]
     [InlineData(3, true)]
-    [Guarantee("A clock jump deletes nothing at once")]
+    [Guarantee("Only a rule or a command deletes records")]
     public void ClocksThatGoBackAYearAndReturnDeleteNothing(int nodes, bool restarts)
     {
         int[] all = [.. Enumerable.Range(1, nodes)];

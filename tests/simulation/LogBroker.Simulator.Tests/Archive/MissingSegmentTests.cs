@@ -7,7 +7,7 @@ namespace LogBroker.Simulator.Tests;
 /// Segments go missing on every replica before the partition is recorded as archived. The archive took that for a deletion, and deleted
 /// their last copies (A6 in docs/internals/archive.md).
 /// </summary>
-[Guarantee("The archive keeps its last copies")]
+[Guarantee("Only a rule or a command deletes records")]
 public sealed class MissingSegmentTests
 {
     private const int Records = 120;

@@ -10,7 +10,7 @@ namespace LogBroker.Simulator.Tests;
 /// A node runs on a stale copy of its directory ("Monday"), while the store has later records ("Tuesday"). Rules:
 /// docs/internals/archive.md.
 /// </summary>
-[Guarantee("The archive keeps its last copies")]
+[Guarantee("Only a rule or a command deletes records")]
 public sealed class OldHistoryTests
 {
     private const string Kept = "remote.storage.enable=true retention.ms=-1";

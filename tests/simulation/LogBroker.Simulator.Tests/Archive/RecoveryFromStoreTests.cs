@@ -6,7 +6,7 @@ using static LogBroker.Simulator.Tests.ArchiveScript;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>Nodes 2 and 3 are lost, and the store has more than node 1, which was down. Rules: docs/internals/archive.md.</summary>
-[Guarantee("The archive keeps its last copies")]
+[Guarantee("Only a rule or a command deletes records")]
 public sealed class RecoveryFromStoreTests
 {
     private const string Kept = "remote.storage.enable=true retention.ms=-1";

@@ -6,7 +6,7 @@ namespace LogBroker.Simulator.Tests.Histories;
 public sealed class AnomalyTests
 {
     [Fact]
-    [Guarantee("The record at an offset never changes")]
+    [Guarantee("Consumers see committed records in order")]
     public void Two_values_at_one_offset_are_reported() =>
         new Scenario().Sends(1, 1).Sends(1, 2).Polled(8, (0, 1)).Polled(9, (0, 2)).Shows(Anomaly.InconsistentOffsets);
 

@@ -35,7 +35,7 @@ public sealed class OrderTests
     }
 
     [Fact]
-    [Guarantee("Offsets follow real time")]
+    [Guarantee("No duplicates and no reordering")]
     public void An_offset_at_or_below_one_acknowledged_before_the_send_is_reported() =>
         new Scenario().Wrote(1, 1, 5).Wrote(2, 2, 3).Shows(Anomaly.StaleAck, Anomaly.RealtimeCycle);
 
@@ -52,7 +52,7 @@ public sealed class OrderTests
         new Scenario().Sends(1, 1).Sends(2, 2).Acked(1, 1, 5).Acked(2, 2, 5).Shows(Anomaly.AckedTwice, Anomaly.InconsistentOffsets);
 
     [Fact]
-    [Guarantee("Offsets follow real time")]
+    [Guarantee("No duplicates and no reordering")]
     public void A_send_with_unknown_outcome_stored_before_an_earlier_acknowledged_record_is_reported() =>
         new Scenario().Wrote(1, 2, 1).Sends(2, 1).Unknown(2, 1)
             .PolledRecords(9, OpType.Ok, new PlacedRecord(0, 0, Scenario.Value(1, 2)), new PlacedRecord(0, 1, Scenario.Value(2)))

@@ -6,7 +6,7 @@ using static LogBroker.Simulator.Tests.QueueScript;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>Q28 in docs/internals/queues.md.</summary>
-[Guarantee("An expired or cancelled job is not delivered")]
+[Guarantee("A queue gives a record to one worker at a time")]
 public sealed class QueueCancelTests
 {
     /// <summary>In MassTransit#5526, a cancellation was reported to be ignored in some states of a job.</summary>

@@ -6,7 +6,7 @@ using static LogBroker.Simulator.Tests.QueueScript;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>Q27 and Q29 in docs/internals/queues.md.</summary>
-[Guarantee("An expired or cancelled job is not delivered")]
+[Guarantee("A queue gives a record to one worker at a time")]
 public sealed class QueueExpiryTests
 {
     private const string Expiring = "queue.expiry=true queue.schedule=true " + ToDead;

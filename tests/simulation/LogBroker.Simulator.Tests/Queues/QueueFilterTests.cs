@@ -10,7 +10,7 @@ namespace LogBroker.Simulator.Tests;
 /// Queues with a filter, through changes of leader and of filter. A filter here is a number, which matches the values that it divides; a
 /// record's value is its offset. The server's own filters are tested in LogBroker.Features.Tests.
 /// </summary>
-[Guarantee("A filter delivers exactly the matches")]
+[Guarantee("Consumers see committed records in order")]
 public sealed class QueueFilterTests
 {
     private Result<bool> _schemas = false;

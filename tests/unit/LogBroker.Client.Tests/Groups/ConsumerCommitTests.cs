@@ -4,7 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace LogBroker.Client.Tests;
 
 /// <summary>No commit, whatever triggers it, includes a record that has not been processed.</summary>
-[Guarantee("A group has one owner for each partition")]
+[Guarantee("Consumers see committed records in order")]
 public sealed class ConsumerCommitTests
 {
     private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);

@@ -263,7 +263,7 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
-    [Guarantee("A group has one owner for each partition")]
+    [Guarantee("Consumers see committed records in order")]
     public async Task RandomGroupChangesSkipNoRecord()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync(3);

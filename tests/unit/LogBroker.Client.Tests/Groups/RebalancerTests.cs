@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace LogBroker.Client.Tests;
 
 /// <summary>Stale assignments, from closed streams or from before a lost membership, and recreated topics.</summary>
-[Guarantee("A group has one owner for each partition")]
+[Guarantee("Consumers see committed records in order")]
 public sealed class RebalancerTests
 {
     /// <summary>Regression: an assignment from a broken stream was applied after the next stream had been opened without it.</summary>

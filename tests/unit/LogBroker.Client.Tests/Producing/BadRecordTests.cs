@@ -5,7 +5,7 @@ namespace LogBroker.Client.Tests;
 /// <summary>
 /// Records that a topic refuses, combined with other faults. The broker's own behaviour is tested with the in-process broker.
 /// </summary>
-[Guarantee("A refused record fails alone")]
+[Guarantee("An error means not written")]
 public sealed class BadRecordTests
 {
     private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);

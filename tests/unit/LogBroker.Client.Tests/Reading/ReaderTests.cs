@@ -128,7 +128,7 @@ public sealed class ReaderTests
     }
 
     [Fact]
-    [Guarantee("Damaged bytes are never served")]
+    [Guarantee("Damage is repaired from any replica")]
     public async Task DamagedBytesNeverReachTheApplication()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));

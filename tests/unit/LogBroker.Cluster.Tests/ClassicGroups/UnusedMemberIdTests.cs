@@ -3,7 +3,7 @@ using LogBroker.Kafka;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>A client with a long client id requested member ids and never used one, until the node ran out of memory.</summary>
-[Guarantee("Requests hold bounded memory")]
+[Guarantee("Overload does not stop a broker")]
 public sealed class UnusedMemberIdTests
 {
     private const string Group = "readers";

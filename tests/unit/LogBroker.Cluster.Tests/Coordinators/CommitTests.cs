@@ -195,7 +195,7 @@ public sealed class CommitTests
     }
 
     [Fact]
-    [Guarantee("Malformed input does no harm")]
+    [Guarantee("Overload does not stop a broker")]
     public async Task DeletingAnOffsetNeedsAValidTopicNameButNoTopic()
     {
         await using TestBroker broker = await Open();

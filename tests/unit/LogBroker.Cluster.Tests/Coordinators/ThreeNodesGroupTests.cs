@@ -31,7 +31,7 @@ public sealed class ThreeNodesGroupTests
     }
 
     [Fact]
-    [Guarantee("A group has one owner for each partition")]
+    [Guarantee("Consumers see committed records in order")]
     public async Task FailoverKeepsEveryAcknowledgedCommitAndTheAssignments()
     {
         await using ThreeNodes cluster = await Start();
@@ -75,7 +75,7 @@ public sealed class ThreeNodesGroupTests
     }
 
     [Fact]
-    [Guarantee("A group has one owner for each partition")]
+    [Guarantee("Consumers see committed records in order")]
     public async Task CommitWithoutAMajorityIsNotAcknowledged()
     {
         await using ThreeNodes cluster = await Start();
@@ -91,7 +91,7 @@ public sealed class ThreeNodesGroupTests
     }
 
     [Fact]
-    [Guarantee("A stop is clean")]
+    [Guarantee("Planned changes lose nothing")]
     public async Task ACoordinatorThatTransfersLeadershipRedirectsItsMembers()
     {
         await using ThreeNodes cluster = await Start();

@@ -51,7 +51,7 @@ public sealed class GroupCommitTests
     }
 
     [Fact]
-    [Guarantee("A group has one owner for each partition")]
+    [Guarantee("Consumers see committed records in order")]
     public void AFencedMemberCannotCommit()
     {
         _script.Join("a");

@@ -10,7 +10,7 @@ public sealed class GroupWalkTests
     [InlineData(1, 40)]
     [InlineData(10_000, 40)]
     [Trait(TestTraits.Category, TestTraits.Sampled)]
-    [Guarantee("A group has one owner for each partition")]
+    [Guarantee("Consumers see committed records in order")]
     public void TheInvariantsHoldAtEveryStep(int firstSeed, int few)
     {
         int seeds = TestEffort.Sample(few);

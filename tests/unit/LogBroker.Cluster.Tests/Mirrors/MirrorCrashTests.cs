@@ -6,7 +6,7 @@ using static LogBroker.TestKit.SourceBatches;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>After a crash at any disk operation a mirror topic has all that was acknowledged, and the copy continues at its end.</summary>
-[Guarantee("A mirror copies each record once")]
+[Guarantee("Planned changes lose nothing")]
 public sealed class MirrorCrashTests
 {
     [Theory]

@@ -18,7 +18,7 @@ public sealed class MovedReplicaTests
     [InlineData(LossMode.Torn)]
     [InlineData(LossMode.Reordered)]
     [Trait(TestTraits.Category, TestTraits.CrashPoints)]
-    [Guarantee("Moves lose nothing")]
+    [Guarantee("Planned changes lose nothing")]
     public void ACrashAtAnyIoLeavesNoVoterWithoutItsRecordsAndNoUnassignedReplica(LossMode mode)
     {
         SimCrashPoints points;
@@ -112,7 +112,7 @@ public sealed class MovedReplicaTests
     }
 
     [Fact]
-    [Guarantee("Moves lose nothing")]
+    [Guarantee("Planned changes lose nothing")]
     public void TheListOfMovesReportsWhyAMoveWaitsAndHowItEnded()
     {
         using ScriptedHost host = Prepared();

@@ -12,7 +12,7 @@ public sealed class RenewalTests
     private static readonly TopicPartition Place = new(OffsetsTopic.Name, CoordinatorKeys.PartitionOf(Group, 3));
 
     [Fact]
-    [Guarantee("Moves lose nothing")]
+    [Guarantee("Planned changes lose nothing")]
     public async Task ProducersReadersAndMembersContinueWhileVotersAreReplaced()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();

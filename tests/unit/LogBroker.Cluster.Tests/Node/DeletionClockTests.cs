@@ -1,6 +1,6 @@
 namespace LogBroker.Cluster.Tests;
 
-[Guarantee("A clock jump deletes nothing at once")]
+[Guarantee("Only a rule or a command deletes records")]
 public sealed class DeletionClockTests
 {
     private const long HourMs = 3_600_000;

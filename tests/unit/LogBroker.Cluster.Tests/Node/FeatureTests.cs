@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>Data that an older version cannot read is written only once all nodes support it.</summary>
-[Guarantee("Rolling upgrades lose nothing")]
+[Guarantee("Planned changes lose nothing")]
 public sealed class FeatureTests
 {
     private static readonly ClusterFeature New = NextVersion.Feature;

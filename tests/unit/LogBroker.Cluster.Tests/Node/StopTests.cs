@@ -5,7 +5,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>Requests that were admitted before the broker stopped, and reach the partition afterwards, still complete.</summary>
-[Guarantee("A stop is clean")]
+[Guarantee("Planned changes lose nothing")]
 public sealed class StopTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);

@@ -5,7 +5,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>A single node that booted with its clock a month ahead deleted all its records at the first retention check.</summary>
-[Guarantee("A clock jump deletes nothing at once")]
+[Guarantee("Only a rule or a command deletes records")]
 public sealed class StoredDeletionClockTests
 {
     private const string ClockFile = "/data/" + DeletionClockFile.Name;

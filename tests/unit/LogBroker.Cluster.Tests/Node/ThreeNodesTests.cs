@@ -42,7 +42,7 @@ public sealed class ThreeNodesTests
     }
 
     [Fact]
-    [Guarantee("A stale leader acknowledges nothing")]
+    [Guarantee("Acknowledged means durable")]
     public async Task With_one_node_of_three_nothing_is_acknowledged_and_with_two_writes_resume()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
@@ -109,7 +109,7 @@ public sealed class ThreeNodesTests
     }
 
     [Fact]
-    [Guarantee("Moves lose nothing")]
+    [Guarantee("Planned changes lose nothing")]
     public async Task A_wiped_node_copies_everything_and_gets_its_vote_back()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
@@ -137,7 +137,7 @@ public sealed class ThreeNodesTests
 
     /// <summary>Regression: the follower retries every half second, and logged each attempt.</summary>
     [Fact]
-    [Guarantee("A full disk stops only producers")]
+    [Guarantee("Overload does not stop a broker")]
     public async Task A_follower_with_a_full_disk_logs_it_once_and_catches_up_when_space_is_free()
     {
         var log = new RecordingLoggers();
@@ -238,7 +238,7 @@ public sealed class ThreeNodesTests
     }
 
     [Fact]
-    [Guarantee("A stop is clean")]
+    [Guarantee("Planned changes lose nothing")]
     public async Task A_clean_shutdown_transfers_leadership_and_loses_no_acknowledged_record()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();

@@ -320,7 +320,7 @@ public sealed class IdempotenceTests
     }
 
     [Fact]
-    [Guarantee("A clock jump deletes nothing at once")]
+    [Guarantee("Only a rule or a command deletes records")]
     public async Task IdleProducersExpireByMonotonicTimeNotByTheWallClock()
     {
         await using TestBroker broker = await TestBroker.Open(with: s => s with { ProducerExpiryMs = 3_600_000, RetentionCheckMs = 1_000 });

@@ -7,7 +7,7 @@ namespace LogBroker.Cluster.Tests;
 /// The recovered state must contain all acknowledged changes.
 /// </summary>
 [Trait(TestTraits.Category, TestTraits.CrashPoints)]
-[Guarantee("A killed broker recovers by itself")]
+[Guarantee("Acknowledged means durable")]
 public sealed class CrashEverywhereTests
 {
     [Theory]

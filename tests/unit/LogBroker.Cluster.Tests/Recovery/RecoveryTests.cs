@@ -54,7 +54,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    [Guarantee("An accident on one node deletes nothing")]
+    [Guarantee("Only a rule or a command deletes records")]
     public async Task AnUnknownDirectoryIsReportedAndKept()
     {
         var log = new RecordingLoggers();

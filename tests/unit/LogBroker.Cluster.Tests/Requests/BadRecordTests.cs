@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>Batches that are refused because of some records, and producers that continue without those records.</summary>
-[Guarantee("A refused record fails alone")]
+[Guarantee("An error means not written")]
 public sealed class BadRecordTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>Conditional appends: a mismatch writes nothing and reports the actual offset.</summary>
-[Guarantee("A conditional append is atomic")]
+[Guarantee("A table equals its log")]
 public sealed class ConditionTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>What a fetch or a lookup gets from a replica with a damaged batch.</summary>
-[Guarantee("Damaged bytes are never served")]
+[Guarantee("Damage is repaired from any replica")]
 public sealed class DamagedReadTests
 {
     private static readonly TopicPartition Orders = new("orders", 0);

@@ -85,7 +85,7 @@ public sealed class ProduceTests
     }
 
     [Fact]
-    [Guarantee("Requests hold bounded memory")]
+    [Guarantee("Overload does not stop a broker")]
     public async Task AFullQueueRespondsBusyAndTheNodeKeepsRunning()
     {
         await using TestBroker broker = await TestBroker.Open(with: s => s with { ProduceQueueBatchesMax = 10 });
@@ -141,7 +141,7 @@ public sealed class ProduceTests
     }
 
     [Fact]
-    [Guarantee("A failed write ends the process")]
+    [Guarantee("Acknowledged means durable")]
     public async Task AFailedSyncEndsTheProcessAndNothingIsAcknowledgedAfterIt()
     {
         await using TestBroker broker = await TestBroker.Open();

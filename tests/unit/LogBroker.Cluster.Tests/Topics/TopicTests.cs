@@ -305,7 +305,7 @@ public sealed class TopicTests
     }
 
     [Fact]
-    [Guarantee("A clock jump deletes nothing at once")]
+    [Guarantee("Only a rule or a command deletes records")]
     public async Task AForwardClockJumpDeletesNothingUntilTheHoldTimeHasPassed()
     {
         await using TestBroker broker = await TestBroker.Open(with: s => s with { RetentionCheckMs = 1_000 });

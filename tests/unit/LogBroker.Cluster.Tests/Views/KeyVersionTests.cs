@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>Conditions on the newest record of a key: compare-and-set on a compacted topic.</summary>
-[Guarantee("A conditional append is atomic")]
+[Guarantee("A table equals its log")]
 public sealed class KeyVersionTests
 {
     [Fact]

@@ -366,7 +366,7 @@ public sealed class TableTests
     }
 
     [Fact]
-    [Guarantee("A stale leader acknowledges nothing")]
+    [Guarantee("Acknowledged means durable")]
     public async Task OnThreeNodesALinearizableReadSeesAcknowledgedWritesAndFollowersServeOtherReads()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();

@@ -8,8 +8,8 @@ namespace LogBroker.Storage.Tests;
 /// log must open, keep all durable records, and represent the same table.
 /// </summary>
 [Trait(TestTraits.Category, TestTraits.CrashPoints)]
-[Guarantee("Retention and compaction remove only what is due")]
-[Guarantee("A killed broker recovers by itself")]
+[Guarantee("Only a rule or a command deletes records")]
+[Guarantee("Acknowledged means durable")]
 public sealed class CompactionCrashTests
 {
     private static readonly Lazy<SimCrashPoints> Points = new(() =>

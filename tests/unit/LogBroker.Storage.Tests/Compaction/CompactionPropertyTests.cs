@@ -9,7 +9,7 @@ namespace LogBroker.Storage.Tests;
 public sealed class CompactionPropertyTests
 {
     [Fact]
-    [Guarantee("Retention and compaction remove only what is due")]
+    [Guarantee("Only a rule or a command deletes records")]
     public void The_newest_value_of_every_key_is_the_same_before_and_after_any_compaction() => Check.One(
         Config.QuickThrowOnFailure.WithMaxTest(TestEffort.Seeds(50)), Prop.ForAll(ArbMap.Default.ArbFor<int>(), (Action<int>)Live));
 

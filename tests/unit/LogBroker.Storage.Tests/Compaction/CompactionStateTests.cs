@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>A log's stored state when group commits, compactions, deletions and truncations interleave.</summary>
-[Guarantee("Retention and compaction remove only what is due")]
+[Guarantee("Only a rule or a command deletes records")]
 public sealed class CompactionStateTests
 {
     /// <summary>

@@ -7,7 +7,7 @@ namespace LogBroker.Storage.Tests;
 public sealed class CompactionTests
 {
     [Fact]
-    [Guarantee("The record at an offset never changes")]
+    [Guarantee("Consumers see committed records in order")]
     public void Superseded_records_are_removed_the_newest_stay_and_no_offset_changes()
     {
         KeyedLog log = Filled(keys: 5, batches: 60);
@@ -43,7 +43,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    [Guarantee("Retention and compaction remove only what is due")]
+    [Guarantee("Only a rule or a command deletes records")]
     public void The_active_segment_and_uncommitted_or_unsynced_records_are_not_compacted()
     {
         KeyedLog log = Filled(keys: 1, batches: 30);

@@ -92,7 +92,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    [Guarantee("An accident on one node deletes nothing")]
+    [Guarantee("Only a rule or a command deletes records")]
     public void Fault14_a_missing_or_unreadable_meta_file_is_refused_and_nothing_is_touched()
     {
         DataDirectory first = Open(Node1).Value;

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>Regression: when <c>journal/</c> was a link, startup emptied its target.</summary>
-[Guarantee("An accident on one node deletes nothing")]
+[Guarantee("Only a rule or a command deletes records")]
 public sealed class ForeignFileTests : IDisposable
 {
     private static readonly DataDirectoryOptions Options = new(new NodeId(1));

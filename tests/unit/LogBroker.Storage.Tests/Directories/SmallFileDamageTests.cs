@@ -10,7 +10,7 @@ public sealed class SmallFileDamageTests
     private static readonly DataDirectoryOptions Node1 = new(new NodeId(1));
 
     [Fact]
-    [Guarantee("An accident on one node deletes nothing")]
+    [Guarantee("Only a rule or a command deletes records")]
     public void Fault13_a_flipped_bit_in_the_identity_is_refused_wherever_it_is()
     {
         var disk = new SimDisk(new SimMachine());

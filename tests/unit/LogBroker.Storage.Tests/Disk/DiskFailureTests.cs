@@ -32,7 +32,7 @@ public sealed class DiskFailureTests
     }
 
     [Fact]
-    [Guarantee("A failed write ends the process")]
+    [Guarantee("Acknowledged means durable")]
     public void Fault9_after_a_failed_fsync_the_next_start_rewrites_the_unsynced_bytes()
     {
         var world = new LogWorld();

@@ -87,7 +87,7 @@ public sealed class LackOfSpaceTests
     }
 
     [Fact]
-    [Guarantee("A full disk stops only producers")]
+    [Guarantee("Overload does not stop a broker")]
     public void Fault11_a_full_disk_and_new_free_space_are_detected_without_a_write()
     {
         var disk = new SimDisk(new SimMachine()) { TotalBytes = 1 << 20 };

@@ -7,7 +7,7 @@ namespace LogBroker.Storage.Tests;
 /// More segments than the limit of open files. Each opened segment used to keep a descriptor and a mapping permanently, and the process
 /// ended when they ran out.
 /// </summary>
-[Guarantee("Open files do not limit partitions")]
+[Guarantee("Overload does not stop a broker")]
 public sealed class OpenFilesTests
 {
     private const int FilesMax = 2;

@@ -4,7 +4,7 @@ namespace LogBroker.Storage.Tests;
 
 /// <summary>J1 to J5 of docs/internals/storage.md, with a crash at every operation.</summary>
 [Trait(TestTraits.Category, TestTraits.CrashPoints)]
-[Guarantee("A killed broker recovers by itself")]
+[Guarantee("Acknowledged means durable")]
 public sealed class JournalCrashTests
 {
     public static MatrixTheoryData<string, LossMode> KindsAndLosses => new(

@@ -5,7 +5,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>When the journal is used, and what happens when it or the disk fails. J-numbers refer to docs/internals/storage.md.</summary>
-[Guarantee("A killed broker recovers by itself")]
+[Guarantee("Acknowledged means durable")]
 public sealed class JournalTests
 {
     private const string FirstFile = JournalNode.JournalPath + "/0000.journal";

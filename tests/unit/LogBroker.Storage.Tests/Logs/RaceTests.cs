@@ -7,7 +7,7 @@ namespace LogBroker.Storage.Tests;
 public sealed class RaceTests
 {
     [Fact]
-    [Guarantee("Retention and compaction remove only what is due")]
+    [Guarantee("Only a rule or a command deletes records")]
     public void The_log_start_may_pass_a_reader_in_the_middle_of_its_read()
     {
         var clock = new CallingClock();

@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 
-[Guarantee("Retention and compaction remove only what is due")]
+[Guarantee("Only a rule or a command deletes records")]
 public sealed class RetentionTests
 {
     private const long HourMs = 3_600_000;
@@ -26,7 +26,7 @@ public sealed class RetentionTests
     }
 
     [Fact]
-    [Guarantee("A clock jump deletes nothing at once")]
+    [Guarantee("Only a rule or a command deletes records")]
     public void Retention_counts_from_the_append_time_and_not_from_the_clients_timestamp()
     {
         var config = new TopicConfig { SegmentBytesMax = 4096, IndexIntervalBytes = 256, RetentionMs = HourMs };
@@ -63,7 +63,7 @@ public sealed class RetentionTests
     }
 
     [Fact]
-    [Guarantee("A clock jump deletes nothing at once")]
+    [Guarantee("Only a rule or a command deletes records")]
     public void A_clock_that_went_back_deletes_nothing()
     {
         LogWorld world = Filled(new TopicConfig { SegmentBytesMax = 4096, RetentionMs = HourMs });

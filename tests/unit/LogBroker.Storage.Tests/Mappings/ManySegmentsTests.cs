@@ -7,7 +7,7 @@ namespace LogBroker.Storage.Tests;
 /// Fifty times as many segments as may be open or mapped, with real descriptors and concurrent readers, appends and retention. 100,000
 /// segments used to need as many mappings, and the system allows 65,530.
 /// </summary>
-[Guarantee("Open files do not limit partitions")]
+[Guarantee("Overload does not stop a broker")]
 public sealed class ManySegmentsTests : IDisposable, IFlushListener
 {
     private const int Segments = 1_000;

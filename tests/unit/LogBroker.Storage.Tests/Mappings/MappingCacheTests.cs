@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>The limit and the lifetime of mappings, and each way in which a read falls back to copying.</summary>
-[Guarantee("Open files do not limit partitions")]
+[Guarantee("Overload does not stop a broker")]
 public sealed class MappingCacheTests
 {
     private const int Segments = 20;

@@ -355,10 +355,8 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
     }
 }
 
-[Guarantee("Damaged bytes are never served")]
-[Guarantee("A failed read does not end the process")]
+[Guarantee("Damage is repaired from any replica")]
 public sealed class MappedReadContractTests() : ReadPathContractTests(mappingsMax: 16);
 
-[Guarantee("Damaged bytes are never served")]
-[Guarantee("A failed read does not end the process")]
+[Guarantee("Damage is repaired from any replica")]
 public sealed class CopiedReadContractTests() : ReadPathContractTests(mappingsMax: 0);

@@ -4,7 +4,7 @@ namespace LogBroker.Storage.Tests;
 
 /// <summary>Faults 2, 3 (simulated), 6, 7 and 8.</summary>
 [Trait(TestTraits.Category, TestTraits.CrashPoints)]
-[Guarantee("A killed broker recovers by itself")]
+[Guarantee("Acknowledged means durable")]
 public sealed class CrashAtEveryOperationTests
 {
     private static readonly Lazy<SimCrashPoints> Points = new(() => PointsOf(hasHoles: true));

@@ -139,7 +139,7 @@ public sealed class DamageTests
     }
 
     [Fact]
-    [Guarantee("Damaged bytes are never served")]
+    [Guarantee("Damage is repaired from any replica")]
     public void Fault13_a_flipped_bit_in_a_closed_segment_is_never_served()
     {
         string path = ClosedSegment(Rolled());
@@ -325,7 +325,7 @@ public sealed class DamageTests
     }
 
     [Fact]
-    [Guarantee("Damaged bytes are never served")]
+    [Guarantee("Damage is repaired from any replica")]
     public void Fault13_a_bit_flipped_in_the_active_segment_is_detected_before_it_is_served()
     {
         var world = new LogWorld();

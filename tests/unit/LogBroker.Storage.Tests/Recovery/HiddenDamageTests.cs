@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>Damage that no checksum covers, or that a start does not read, once gave a wrong answer or none.</summary>
-[Guarantee("Damaged bytes are never served")]
+[Guarantee("Damage is repaired from any replica")]
 public sealed class HiddenDamageTests
 {
     private const string FirstLog = LogWorld.Directory + "/00000000000000000000.log";

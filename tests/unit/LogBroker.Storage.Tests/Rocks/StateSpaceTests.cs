@@ -28,7 +28,7 @@ public sealed class StateSpaceTests : IDisposable
     }
 
     [Fact]
-    [Guarantee("A full disk stops only producers")]
+    [Guarantee("Overload does not stop a broker")]
     public async Task Fault11_a_write_on_a_full_disk_waits_and_resumes_when_space_is_free()
     {
         using (RocksStateStore store = RocksStateStore.Open(_root + "/state"))

@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>Which bytes a read verifies, and what it does about damage. <see cref="ReadPathContractTests"/> has the real files.</summary>
-[Guarantee("Damaged bytes are never served")]
+[Guarantee("Damage is repaired from any replica")]
 public sealed class VerifiedReadTests
 {
     private const string FirstLog = LogWorld.Directory + "/00000000000000000000.log";

@@ -2,7 +2,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 
-[Guarantee("A directory can be verified offline")]
+[Guarantee("Damage is repaired from any replica")]
 public sealed class LogVerifierTests
 {
     [Fact]

@@ -145,7 +145,7 @@ public sealed class KafkaLimitTests
 
     /// <summary>Three clients on a slow link announced large requests, and no other request above 16 KiB was read any more.</summary>
     [Fact]
-    [Guarantee("Requests hold bounded memory")]
+    [Guarantee("Overload does not stop a broker")]
     public async Task A_slow_request_is_closed_when_another_waits_for_its_memory()
     {
         const int Bytes = 1 << 20;

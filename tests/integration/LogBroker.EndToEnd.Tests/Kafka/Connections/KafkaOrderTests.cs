@@ -66,7 +66,7 @@ public sealed class KafkaOrderTests
     }
 
     [Fact]
-    [Guarantee("Requests hold bounded memory")]
+    [Guarantee("Overload does not stop a broker")]
     public async Task No_request_begins_while_too_many_batches_are_unanswered()
     {
         TaskCompletionSource<IKafkaMessage?> responses = null!;

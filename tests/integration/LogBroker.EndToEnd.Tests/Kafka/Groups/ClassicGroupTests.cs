@@ -65,7 +65,7 @@ public sealed class ClassicGroupTests(GroupListener listener)
     }
 
     [Fact]
-    [Guarantee("Malformed input does no harm")]
+    [Guarantee("Overload does not stop a broker")]
     public async Task A_name_that_is_too_long_to_store_is_refused()
     {
         string group = await listener.GroupAsync();
