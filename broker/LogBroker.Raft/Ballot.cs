@@ -31,7 +31,10 @@ internal sealed class Ballot(NodeId self, VoterSets voterSets, bool mayRollBack)
 
     private bool IsPlanTheOldSet => Plan is { } plan && VoterSetRules.AreSame(plan.Voters, voterSets.Voters);
 
-    /// <summary>Records a vote. A vote from a non-voter does not count, and one in doubt only if every voter grants (R68).</summary>
+    /// <summary>
+    /// Records a vote. One from a non-voter does not count. One that the voter has marked as in doubt, because this candidate has no later
+    /// epoch than its loss, counts only if every voter grants (R68).
+    /// </summary>
     public void Grant(NodeId voter, bool isInDoubt)
     {
         if (_grants.Contains(voter))

@@ -41,7 +41,7 @@ internal static partial class StorageLog
         2008,
         LogLevel.Error,
         "The journal is damaged, so records that this node acknowledged in the last seconds before it stopped may be missing: {Reason}. "
-        + "In a cluster its votes count only in unanimous elections until it has caught up. "
+        + "In a cluster its replicas are in doubt until they have caught up, which can delay an election. "
         + "The journal is kept in {Directory}")]
     public static partial void JournalDamaged(ILogger logger, string reason, string directory);
 
