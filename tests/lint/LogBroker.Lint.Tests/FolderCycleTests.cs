@@ -6,7 +6,6 @@ namespace LogBroker.Lint.Tests;
 
 /// <summary>
 /// No two folders of a broker's project use each other's types, unless the reason is listed here. "." is the project's top.
-/// Storage and Rpc.Server are left out, because each is one component, without features and a core.
 /// </summary>
 public sealed class FolderCycleTests
 {
@@ -18,10 +17,17 @@ public sealed class FolderCycleTests
             ["Replication: Peers, Replicas"]),
     ];
 
+    /// <summary>These are left out: each is one component, whose folders only sort its files.</summary>
+    private static readonly string[] Components =
+    [
+        "LogBroker.Storage", "LogBroker.Rpc.Server",
+        "LogBroker.Server.GrpcApi", "LogBroker.Server.Kafka", "LogBroker.Server.Search", "LogBroker.Server.Security",
+    ];
+
     private static readonly string[] Allowed = [.. Reasons.SelectMany(r => r.Cycles)];
 
     private static readonly Dictionary<string, string> Cycles = Find(Repository.SourceFiles
-        .Where(f => f.Split('/') is ["broker", not ("LogBroker.Storage" or "LogBroker.Rpc.Server"), _, ..])
+        .Where(f => f.Split('/') is ["broker", var project, _, ..] && !Components.Contains(project))
         .Select(f => (f, SyntaxTrees.Of(f).GetRoot())));
 
     [Fact]

@@ -1,6 +1,5 @@
 using System.Runtime.Versioning;
 using LogBroker.Server.Configuration;
-using LogBroker.Server.Settings;
 
 namespace LogBroker.EndToEnd.Tests;
 

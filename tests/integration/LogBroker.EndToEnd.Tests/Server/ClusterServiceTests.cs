@@ -167,5 +167,5 @@ public sealed class ClusterServiceTests : IAsyncLifetime
     private async Task<string[]> Names(ListClusterPartitionsRequest request) =>
         [.. (await Call(ClusterMethods.ListClusterPartitions, request)).Partitions.Select(NameOf)];
 
-    private static string NameOf(PartitionInfo partition) => $"{partition.Topic}/{partition.Partition}";
+    private static string NameOf(Protocol.V1.PartitionInfo partition) => $"{partition.Topic}/{partition.Partition}";
 }

@@ -237,7 +237,7 @@ public sealed class HealthAndMetricsTests(ServerFixture fixture) : IClassFixture
         await _client.CreateTopicAsync("described", 2);
         var status = await _client.CallAsync(ClusterMethods.GetStatus, new GetStatusRequest());
         Assert.True(status.Healthy, status.Summary);
-        Assert.Equal(LogBroker.Server.Process.ServerVersion.Text, status.Version);
+        Assert.Equal(LogBroker.Server.Configuration.ServerVersion.Text, status.Version);
         Assert.True(status.Partitions >= 2);
         var request = new GetMetadataRequest();
         request.Topics.Add(["described", "nowhere"]);

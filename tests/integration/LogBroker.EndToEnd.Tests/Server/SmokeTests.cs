@@ -38,7 +38,7 @@ public sealed class SmokeTests
         await using var server = await ServerProcess.StartAsync();
         Assert.Equal(server.DataDirectory, server.Ready.Fields["data"]);
         Assert.Equal("1", server.Ready.Fields["node"]);
-        Assert.Equal(LogBroker.Server.Process.ServerVersion.Text, server.Ready.Fields["version"]);
+        Assert.Equal(LogBroker.Server.Configuration.ServerVersion.Text, server.Ready.Fields["version"]);
         Assert.Equal(0, await server.StopAsync());
         Assert.Equal([server.Ready.Text], server.OutputLines);
     }

@@ -1,7 +1,6 @@
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
 using LogBroker.Rpc;
-using LogBroker.Server.GrpcApi;
 using static LogBroker.EndToEnd.Tests.RawFetchStream;
 
 namespace LogBroker.EndToEnd.Tests;
