@@ -38,7 +38,7 @@ internal static class SimulatorCommand
     public static int Run(string[] args, TextWriter output)
     {
         var options = new Dictionary<string, ulong>(StringComparer.Ordinal);
-        var voterSets = new Dictionary<string, HashSet<Factor>>(StringComparer.Ordinal);
+        var factorOptions = new Dictionary<string, HashSet<Factor>>(StringComparer.Ordinal);
         for (int i = 0; i < args.Length; i++)
         {
             string name = args[i];
@@ -51,7 +51,7 @@ internal static class SimulatorCommand
             string? value = args.ElementAtOrDefault(++i);
             if (name is "--with" or "--without" && value is not null && Factors.Parse(value) is { } factors)
             {
-                voterSets[name] = factors;
+                factorOptions[name] = factors;
             }
             else if (name is "--seeds" or "--from" or "--seed" or "--nodes" or "--lines"
                 && ulong.TryParse(value, CultureInfo.InvariantCulture, out ulong number))
@@ -66,7 +66,7 @@ internal static class SimulatorCommand
         }
 
         string[] named = [.. args.Where(Mixtures.ContainsKey).Distinct()];
-        if ((!options.ContainsKey("--seed") && !options.ContainsKey("--seeds")) || (named.Length > 0 && voterSets.Count > 0))
+        if ((!options.ContainsKey("--seed") && !options.ContainsKey("--seeds")) || (named.Length > 0 && factorOptions.Count > 0))
         {
             output.WriteLine(Usage);
             return 2;
@@ -77,8 +77,8 @@ internal static class SimulatorCommand
         {
             var narrowing = new Narrowing
             {
-                With = voterSets.GetValueOrDefault("--with", []),
-                Without = voterSets.GetValueOrDefault("--without", []),
+                With = factorOptions.GetValueOrDefault("--with", []),
+                Without = factorOptions.GetValueOrDefault("--without", []),
                 Nodes = nodes,
             };
             return RunMixture(seed => DefaultMix.Of(seed, narrowing), options, new PairCoverage(), output);
