@@ -18,8 +18,8 @@ internal sealed partial class TransactionGate
 
     private void AskOutcome(GateProducer producer)
     {
-        bool isUrgent = producer.IsNumberUnknown || producer.Held.Count > 0;
-        producer.AskOutcomeAtMs = WakeAt(self.MonotonicMs + (isUrgent ? ResendMs : OutcomeIntervalMs));
+        bool isUrgent = producer.IsInherited || producer.IsHolding;
+        producer.AskOutcomeAtMs = StartTimer(isUrgent ? ResendMs : OutcomeIntervalMs);
         if (producer.OutcomeRequestId == 0)
         {
             producer.OutcomeRequestId = ++_lastRequestId;
@@ -27,7 +27,7 @@ internal sealed partial class TransactionGate
 
         router.Send(new OutcomeRequest(producer.Id, partition, producer.OutcomeRequestId, producer.Floor.Epoch)
         {
-            Fences = producer.Loss != EndLoss.None,
+            Fences = producer.IsFencedAfterLoss,
         });
     }
 
@@ -35,69 +35,52 @@ internal sealed partial class TransactionGate
     {
         if (response.Marker is { } marker)
         {
-            AppendMarker(producer, marker with { Commits = marker.Commits && producer.Loss != EndLoss.Assumed });
+            bool mustAbort = producer.State == FloorState.InheritedAfterAssumedLoss; // T28
+            AppendMarker(producer, marker with { Commits = marker.Commits && !mustAbort });
             ReportWhenCommitted(producer, response.Name, from);
         }
-        else if (producer is { IsNumberUnknown: true, Loss: EndLoss.None })
+        else if (producer.State == FloorState.Inherited)
         {
-            producer.Floor = response.Name;
-            producer.IsNumberUnknown = false;
+            producer.Identify(response.Name);
         }
     }
 
     private void OnMarker(GateProducer producer, NodeId from, MarkerRequest request)
     {
-        if (producer is { IsOpen: true, IsNumberUnknown: true } && producer.Floor.Epoch == request.Name.Epoch)
+        if (producer.IsInherited && producer.Floor.Epoch == request.Name.Epoch)
         {
             return; // it may be a late marker of an earlier transaction; the response to the outcome request decides
         }
 
-        if (!HasEnded(producer, request.Name))
+        if (!producer.HasEnded(request.Name))
         {
-            bool endsOlderEpoch = producer.IsOpen && producer.Floor.Epoch < request.Name.Epoch;
+            bool endsOlderEpoch = producer.HasOpenEpochBefore(request.Name.Epoch); // T12
             AppendMarker(producer, request.Marker with { Commits = request.Marker.Commits && !endsOlderEpoch });
         }
 
         ReportWhenCommitted(producer, request.Name, from);
     }
 
-    /// <summary>
-    /// True if the transaction is before the producer's floor (its oldest transaction that may still write here). Transaction numbers wrap,
-    /// so within one epoch the floor counts only once the producer has a write or a marker here.
-    /// </summary>
-    private static bool HasEnded(GateProducer producer, TransactionName name) =>
-        (producer.IsOpen || producer.FloorPosition > 0 || name.Epoch != producer.Floor.Epoch) && name.IsBefore(producer.Floor);
-
     private void AppendMarker(GateProducer producer, Marker marker)
     {
-        bool hasWritten = producer.IsOpen;
-        producer.Floor = marker.Next;
-        producer.FloorPosition = long.MaxValue;
-        producer.IsOpen = false;
-        producer.Loss = EndLoss.None;
-        producer.IsNumberUnknown = false;
-        producer.OutcomeRequestId = 0;
-        if (producer.Admission is { } admission && admission.Name.IsBefore(marker.Next))
-        {
-            producer.Admission = null;
-            if (producer.Request == admission.Request)
-            {
-                producer.Request = null;
-            }
-
-            admission.Revoke();
-        }
-
         void OnAppended(long position)
         {
             if (producer.Floor == marker.Next)
             {
-                producer.FloorPosition = position;
+                producer.OnMarkerAppended(position);
                 ReportAppended(producer);
             }
         }
 
-        if (hasWritten || !log.TryOmitMarker(position => { OnAppended(position); OnCommitted(); }))
+        void OnOmitted(long position)
+        {
+            OnAppended(position);
+            OnCommitted();
+        }
+
+        bool hasWritten = producer.IsOpen;
+        producer.End(marker.Next);
+        if (hasWritten || !log.TryOmitMarker(OnOmitted))
         {
             log.AppendMarker(producer.Id, marker, OnAppended);
         }
@@ -112,7 +95,7 @@ internal sealed partial class TransactionGate
     private void ReportWhenCommitted(GateProducer producer, TransactionName name, NodeId coordinator)
     {
         bool isListed = producer.Unreported is not null;
-        producer.Unreported = (name, coordinator);
+        producer.Unreported = new UnreportedMarker(name, coordinator);
         if (!TryReportCommit(producer))
         {
             ReportAppended(producer);
@@ -125,18 +108,18 @@ internal sealed partial class TransactionGate
 
     private void ReportAppended(GateProducer producer)
     {
-        if (producer.Unreported is var (name, coordinator) && producer.FloorPosition != long.MaxValue)
+        if (producer.Unreported is { } marker && producer.IsFloorAppended)
         {
-            router.Send(coordinator, new MarkerResponse(producer.Id, partition, name, IsCommitted: false));
+            router.Send(marker.Coordinator, new MarkerResponse(producer.Id, partition, marker.Name, IsCommitted: false));
         }
     }
 
     private bool TryReportCommit(GateProducer producer)
     {
-        if (producer.Unreported is var (name, coordinator) && producer.FloorPosition <= log.CommittedPosition)
+        if (producer.Unreported is { } marker && producer.IsFloorCommitted(log.CommittedPosition))
         {
             producer.Unreported = null;
-            router.Send(coordinator, new MarkerResponse(producer.Id, partition, name, IsCommitted: true));
+            router.Send(marker.Coordinator, new MarkerResponse(producer.Id, partition, marker.Name, IsCommitted: true));
         }
 
         return producer.Unreported is null;

@@ -22,8 +22,8 @@ internal interface IMarkerLog
 /// <summary>
 /// A partition's side of transactions, for as long as this replica leads. It lets a write pass only when the coordinator has admitted it
 /// (T9 to T11), and appends each marker only to the transaction that it names (T12). It asks the coordinator about open transactions, so
-/// that none hangs (T13). It stores nothing: a new leader starts from the transactions that are open in its log. Used only from the
-/// partition's loop. Rules: docs/internals/transactions.md.
+/// that none hangs (T13). It stores nothing: a new leader starts from the transactions that are open in its log. Each producer's state
+/// and its transitions are in <see cref="GateProducer"/>. Used only from the partition's loop. Rules: docs/internals/transactions.md.
 /// </summary>
 internal sealed partial class TransactionGate(LocalNode self, PartitionId partition, IMarkerLog log, ITransactionRouter router)
 {
@@ -47,22 +47,19 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
     public void AddOpen(ProducerId id, short epoch, EndLoss loss)
     {
         GateProducer producer = GetOrAddProducer(id);
-        producer.Floor = new TransactionName(epoch, 0);
-        producer.IsOpen = true;
-        producer.IsNumberUnknown = true;
-        producer.Loss = loss;
+        producer.Inherit(epoch, loss);
         AskOutcome(producer);
     }
 
     public bool IsOpen(ProducerId id) => _producers.GetValueOrDefault(id) is { IsOpen: true };
 
-    public bool IsHolding(ProducerId id) => _producers.GetValueOrDefault(id) is { Held.Count: > 0 };
+    public bool IsHolding(ProducerId id) => _producers.GetValueOrDefault(id) is { IsHolding: true };
 
     /// <summary>Returns the admission if a write may be appended now, an error if it never may, and null if it must be held.</summary>
     public Result<Admission?> Check(in TransactionalWrite write)
     {
         GateProducer producer = GetOrAddProducer(write.Producer);
-        if (producer.Held.Count > 0)
+        if (producer.IsHolding)
         {
             return (Admission?)null;
         }
@@ -72,13 +69,13 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
             return TransactionErrors.Fenced(write.Producer, write.Epoch, producer.Floor.Epoch);
         }
 
-        if (producer.Loss != EndLoss.None && write.Epoch == producer.Floor.Epoch)
+        if (producer.IsFencedAfterLoss && write.Epoch == producer.Floor.Epoch)
         {
             return TransactionErrors.FencedAfterLoss(write.Producer);
         }
 
-        bool mixesEpochs = producer.IsOpen && producer.Floor.Epoch < write.Epoch; // T11
-        return IsAdmitted(producer, write) && !mixesEpochs ? producer.Admission : null;
+        bool mixesEpochs = producer.HasOpenEpochBefore(write.Epoch); // T11
+        return producer.IsAdmitted(write) && !mixesEpochs ? producer.Admission : null;
     }
 
     /// <summary>Holds a write back, after the producer's other held writes, for at most a second (T14).</summary>
@@ -91,20 +88,9 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
         {
             Refuse(producer, $"more than {HeldBytesMax} bytes already wait for coordinators");
         }
-        else if (producer is { Held.Count: 1, Request: null })
+        else if (producer.Held.Count == 1 && producer.Request is null)
         {
-            producer.DeadlineMs = WakeAt(self.MonotonicMs + HoldMsMax);
-            if (IsAdmitted(producer, held.Write))
-            {
-                AskOutcome(producer); // it waits for the marker of the previous epoch
-                return;
-            }
-
-            producer.Request = new AdmissionRequest(producer.Id, partition, ++_lastRequestId, held.Write.Epoch, held.Write.Sender)
-            {
-                NeedsLeadershipCheck = !producer.HasCurrentFloor,
-            };
-            SendRequest(producer);
+            BeginWaiting(producer, held.Write);
         }
     }
 
@@ -112,19 +98,12 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
     public void OnWritten(ProducerId id, long position)
     {
         GateProducer producer = _producers[id];
-        if (producer.Floor != producer.Admission!.Name)
-        {
-            producer.Floor = producer.Admission.Name;
-            producer.FloorPosition = position;
-        }
-
         if (!producer.IsOpen)
         {
-            producer.AskOutcomeAtMs = WakeAt(self.MonotonicMs + OutcomeIntervalMs);
+            producer.AskOutcomeAtMs = StartTimer(OutcomeIntervalMs);
         }
 
-        producer.IsOpen = true;
-        producer.IsNumberUnknown = false;
+        producer.Write(position);
     }
 
     public void Receive(NodeId from, TransactionMessage message)
@@ -151,12 +130,12 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
         foreach (GateProducer producer in _producers.Values)
         {
             CheckRequest(producer, nowMs);
-            if (producer.IsOpen && nowMs >= WakeAt(producer.AskOutcomeAtMs))
+            if (producer.IsOpen && CheckTimer(producer.AskOutcomeAtMs, nowMs))
             {
                 AskOutcome(producer);
             }
 
-            bool isBusy = producer.IsOpen || producer.Unreported is not null || producer.FloorPosition > log.CommittedPosition;
+            bool isBusy = producer.IsOpen || producer.Unreported is not null || !producer.IsFloorCommitted(log.CommittedPosition);
             if (!isBusy && nowMs - producer.UsedAtMs > IdleMsMax)
             {
                 _producers.Remove(producer.Id);
@@ -179,15 +158,13 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
         WakeAtMs = long.MaxValue;
     }
 
-    private static bool IsAdmitted(GateProducer producer, in TransactionalWrite write) =>
-        producer.Admission is { } admission && admission.Name.Epoch == write.Epoch && admission.Request.Sender.Id == write.Sender.Id;
-
     private GateProducer GetOrAddProducer(ProducerId id)
     {
         long nowMs = self.MonotonicMs;
         if (!_producers.TryGetValue(id, out GateProducer? producer))
         {
-            _producers.Add(id, producer = new GateProducer(id));
+            producer = new GateProducer(id);
+            _producers.Add(id, producer);
             WakeAt(nowMs + IdleMsMax);
         }
 
@@ -195,25 +172,52 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
         return producer;
     }
 
-    private long WakeAt(long atMs)
+    private void WakeAt(long atMs) => WakeAtMs = Math.Min(WakeAtMs, atMs);
+
+    /// <summary>Returns the time at which the timer is due, and makes the gate wake then.</summary>
+    private long StartTimer(int delayMs)
     {
-        WakeAtMs = Math.Min(WakeAtMs, atMs);
-        return atMs;
+        long dueMs = self.MonotonicMs + delayMs;
+        WakeAt(dueMs);
+        return dueMs;
+    }
+
+    /// <summary>Returns true if a running timer is due. It also counts the timer towards the gate's next wake-up.</summary>
+    private bool CheckTimer(long dueMs, long nowMs)
+    {
+        WakeAt(dueMs);
+        return nowMs >= dueMs;
+    }
+
+    /// <summary>Requests what a producer's first held write lacks: the marker of the previous epoch (T11), or an admission (T9).</summary>
+    private void BeginWaiting(GateProducer producer, in TransactionalWrite write)
+    {
+        producer.DeadlineMs = StartTimer(HoldMsMax);
+        if (producer.IsAdmitted(write))
+        {
+            AskOutcome(producer);
+        }
+        else
+        {
+            producer.RequestAdmission(partition, ++_lastRequestId, write);
+            SendRequest(producer);
+        }
     }
 
     private void SendRequest(GateProducer producer)
     {
-        producer.ResendAtMs = WakeAt(self.MonotonicMs + ResendMs);
+        producer.ResendAtMs = StartTimer(ResendMs);
         router.Send(producer.Request!);
     }
 
     private void CheckRequest(GateProducer producer, long nowMs)
     {
-        if ((producer.Held.Count > 0 || producer.Request is not null) && nowMs >= WakeAt(producer.DeadlineMs))
+        bool isRequesting = producer.Request is not null;
+        if ((producer.IsHolding || isRequesting) && CheckTimer(producer.DeadlineMs, nowMs))
         {
             Refuse(producer, "its coordinator is unreachable, or its previous transaction has not ended in all partitions");
         }
-        else if (producer.Request is not null && nowMs >= WakeAt(producer.ResendAtMs))
+        else if (isRequesting && CheckTimer(producer.ResendAtMs, nowMs))
         {
             SendRequest(producer);
         }
@@ -223,31 +227,18 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
     {
         if (response.Error is { } error)
         {
-            DropRequest(producer);
+            producer.DropRequest();
             Resume(producer, write => write.Epoch == request.Epoch && write.Sender == request.Sender ? error : null);
-            return;
         }
-
-        if (HasEnded(producer, response.Name))
+        else if (producer.HasEnded(response.Name))
         {
             Refuse(producer, "it has ended");
-            return;
         }
-
-        if (producer.Admission is not { } admission || admission.Request != request || admission.Name != response.Name)
+        else
         {
-            producer.Admission?.Revoke();
-            producer.Admission = admission = new Admission(request, response.Name);
+            producer.Admit(request, response);
+            Resume(producer, static _ => null);
         }
-
-        producer.HasCurrentFloor = true;
-        if (response.IsEnlisted)
-        {
-            producer.Request = null;
-            admission.Enlist();
-        }
-
-        Resume(producer, static _ => null);
     }
 
     /// <summary>
@@ -255,30 +246,24 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
     /// </summary>
     private void Refuse(GateProducer producer, string why)
     {
-        DropRequest(producer);
+        producer.DropRequest();
         Resume(producer, _ => TransactionErrors.NotAdmitted(producer.Id, why));
     }
 
-    private static void DropRequest(GateProducer producer)
-    {
-        producer.Request = null;
-        if (producer.Admission is { IsEnlisted: false } admission)
-        {
-            producer.Admission = null;
-            admission.Revoke();
-        }
-    }
-
+    /// <summary>Releases all held writes of a producer, in order. Each fails with its error, or is checked again if it has none.</summary>
     private void Resume(GateProducer producer, Func<TransactionalWrite, BrokerError?> errorOf)
     {
-        if (producer.Held is [_, ..] held)
+        if (!producer.IsHolding)
         {
-            producer.Held = [];
-            _heldBytes -= held.Sum(static h => (long)h.Bytes + HeldOverheadBytes);
-            foreach (HeldWrite write in held)
-            {
-                write.Resume(errorOf(write.Write));
-            }
+            return;
+        }
+
+        List<HeldWrite> held = producer.Held;
+        producer.Held = [];
+        _heldBytes -= held.Sum(static h => (long)h.Bytes + HeldOverheadBytes);
+        foreach (HeldWrite write in held)
+        {
+            write.Resume(errorOf(write.Write));
         }
     }
 }
