@@ -108,10 +108,21 @@ internal static class NodeChanges
     /// </summary>
     public static MoveDecision FollowUp(ClusterMap map)
     {
-        bool PredatesChange(PartitionInfo p) => (p.Target?.ReassignmentId ?? p.ReassignmentId) < map.Members.ChangedAt;
-        List<WantedNodes> internals = InternalReplicas.Fit(map, p => PredatesChange(p) ? p.FinalNodes : null);
-        List<WantedNodes> wanted = ClusterGrowth.AddTo(map, internals, PredatesChange);
-        return new MoveDecision([.. map.Nodes.Where(n => n.IsLeaving && HasNoReplicas(map, n)).Select(n => Removal(map, n))], wanted);
+        // A reassignment's id is an offset in the metadata log, and so is the time of the last membership change.
+        bool IsAssignedBeforeChange(PartitionInfo partition)
+        {
+            long assignedAt = partition.Target?.ReassignmentId ?? partition.ReassignmentId;
+            return assignedAt < map.Members.ChangedAt;
+        }
+
+        IReadOnlyList<NodeId>? NodesToAdapt(PartitionInfo partition) => IsAssignedBeforeChange(partition) ? partition.FinalNodes : null;
+
+        List<WantedNodes> internalTargets = InternalReplicas.Fit(map, NodesToAdapt);
+        List<WantedNodes> targets = ClusterGrowth.AddTo(map, internalTargets, mayGrow: IsAssignedBeforeChange);
+
+        IEnumerable<MapNode> emptiedNodes = map.Nodes.Where(node => node.IsLeaving && HasNoReplicas(map, node));
+        MetadataRecord[] removals = [.. emptiedNodes.Select(node => Removal(map, node))];
+        return new MoveDecision(removals, targets);
     }
 
     /// <summary>Removes a node from all assignments. <paramref name="by"/> replaces it, except where it already has a replica.</summary>
