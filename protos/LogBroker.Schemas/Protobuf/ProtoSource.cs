@@ -17,8 +17,11 @@ internal sealed partial class ProtoSource : TextReader
 
     private const int PairsMax = 50_000_000;
 
-    /// <summary>The parser copies an option's name into each value within it. A part of a name counts eight characters more.</summary>
+    /// <summary>The parser copies an option's name into each value within it.</summary>
     private const int OptionCharsMax = 32_000_000;
+
+    /// <summary>Each part of a name counts this much more than its length towards <see cref="OptionCharsMax"/>.</summary>
+    private const int NamePartOverheadChars = 8;
 
     private readonly List<(string Text, int Line)> _statements = [];
     private readonly Stack<Block> _blocks = [];
@@ -27,7 +30,10 @@ internal sealed partial class ProtoSource : TextReader
     private int _line = 1;
     private int _next;
     private long _pairs;
+
+    /// <summary>The size of the tokens since the last delimiter, which may be the name of an option.</summary>
     private long _nameChars;
+
     private long _optionChars;
 
     /// <param name="text">The file.</param>
@@ -56,6 +62,10 @@ internal sealed partial class ProtoSource : TextReader
 
     [GeneratedRegex("""\s+|//[^\n]*|/\*(?s:.*?)\*/|/\*|"(?>(?:[^"\\\r\n]+|\\[^\r\n])*)"|'(?>(?:[^'\\\r\n]+|\\[^\r\n])*)'|[\w.+-]+|.""")]
     private static partial Regex Token();
+
+    private static bool IsString(string token) => token[0] is '"' or '\'';
+
+    private static bool IsNumber(string token) => token[0] is (>= '0' and <= '9') or '-' or '.';
 
     private InvalidSchemaException Invalid(string problem) => new($"line {_line}: {problem}");
 
@@ -90,49 +100,80 @@ internal sealed partial class ProtoSource : TextReader
 
     private void Add(string token)
     {
-        if (token.Length > NameCharsMax && token[0] is not ('"' or '\''))
+        CheckSizeLimits(token);
+        switch (token)
+        {
+            case ";":
+                CountDeclaration();
+                AddDelimiter(token);
+                EndStatement();
+                CutIfLarge(_blocks.Peek());
+                break;
+            case ",":
+                CountDeclaration();
+                AddDelimiter(token);
+                break;
+            case "{":
+                CountDeclaration();
+                Open('{');
+                AddDelimiter(token);
+                EndStatement();
+                break;
+            case "}":
+                Close('}');
+                AddDelimiter(token);
+                EndStatement();
+                break;
+            case "[":
+                Open('[');
+                AddDelimiter(token);
+                break;
+            case "]":
+                Close(']');
+                AddWord(token); // it may end the name of an extension, as in [my.extension] { ... }
+                break;
+            default:
+                AddWord(token);
+                break;
+        }
+    }
+
+    private void CheckSizeLimits(string token)
+    {
+        if (token.Length > NameCharsMax && !IsString(token))
         {
             throw Invalid($"a name has {token.Length} characters, but the limit is {NameCharsMax}");
         }
 
-        if ((_optionChars += _blocks.Peek().OptionNameChars) > OptionCharsMax)
+        _optionChars += _blocks.Peek().OptionNameChars;
+        if (_optionChars > OptionCharsMax)
         {
             throw Invalid($"written with their full names, the options exceed the limit of {OptionCharsMax} characters");
         }
+    }
 
-        if (token is ";" or "{" or ",")
+    private void AddDelimiter(string token)
+    {
+        _nameChars = 0;
+        _tokens.Add(token);
+    }
+
+    private void AddWord(string token)
+    {
+        if (!IsString(token))
         {
-            CountDeclaration();
+            int parts = 1 + token.Count('.');
+            _nameChars += token.Length + (parts * NamePartOverheadChars);
         }
 
-        if (token is "}" or "]" && _blocks.Pop().Closer != token[0])
-        {
-            throw Invalid($"this {token} closes nothing, or another kind of bracket");
-        }
-
-        if (token is "{" or "[")
-        {
-            Open(token[0]);
-        }
-
-        _nameChars = token is ";" or "," or "{" or "}" or "[" ? 0
-            : _nameChars + (token[0] is '"' or '\'' ? 0 : token.Length + (8 * (1 + token.Count('.'))));
         // The parser takes the plus of 1e+30 for a symbol.
-        _tokens.Add(token[0] is (>= '0' and <= '9') or '-' or '.' ? token.Replace("e+", "e", StringComparison.OrdinalIgnoreCase) : token);
-        if (token is ";" or "{" or "}")
-        {
-            EndStatement();
-        }
-
-        if (token is ";" && _cutsMessages)
-        {
-            CutIfLarge(_blocks.Peek());
-        }
+        _tokens.Add(IsNumber(token) ? token.Replace("e+", "e", StringComparison.OrdinalIgnoreCase) : token);
     }
 
     private void CutIfLarge(Block block)
     {
-        if (block.IsMessage && block.Scope.Declarations - block.Scope.DeclarationsAtCut >= ProtoParts.DeclarationsPerPart)
+        int declarationsInPart = block.Scope.Declarations - block.Scope.DeclarationsAtCut;
+        if (_cutsMessages && block.IsMessage && declarationsInPart >= ProtoParts.DeclarationsPerPart)
         {
             block.Scope.DeclarationsAtCut = block.Scope.Declarations;
             _statements.Add((ProtoParts.Cut(_statements.Count), _line));
@@ -176,6 +217,15 @@ internal sealed partial class ProtoSource : TextReader
             IsOption = isOption,
             OptionNameChars = isOption && (outer.IsOption || _tokens is [.., "="]) ? outer.OptionNameChars + _nameChars : 0,
         });
+    }
+
+    private void Close(char bracket)
+    {
+        Block closed = _blocks.Pop();
+        if (closed.Closer != bracket)
+        {
+            throw Invalid($"this {bracket} closes nothing, or another kind of bracket");
+        }
     }
 
     private void EndStatement()
