@@ -22,67 +22,102 @@ internal sealed class SampleMethods(IBroker broker, NodeSampler sampler)
         table.Unary(ClusterMethods.ListConnections, ListConnections);
     }
 
-    private static Func<SampleSubject, bool> VisibleTo(Caller caller) => subject => subject.Kind switch
+    private static bool MaySee(Caller caller, SampleSubject subject) => subject.Kind switch
     {
         SampleKind.Node => true,
         SampleKind.Topic => caller.MayDescribeTopic(subject.Topic),
         _ => caller.MayDescribeGroup(subject.Name) && caller.MayDescribeTopic(subject.Topic),
     };
 
-    private static BrokerError? CheckMeasures(SampleKind kind, IList<SampleMeasure> requested, bool needsHistory)
+    private static bool HasHistory(SampleMeasure measure) => SampleMeasures.SummaryOf(measure) != SampleSummary.NoHistory;
+
+    private static BrokerError? CheckMeasures(SampleKind kind, IList<SampleMeasure> requested, SampleMeasure[] offered)
     {
-        SampleMeasure[] offered =
-            [.. SampleMeasures.Of(kind).Where(measure => !needsHistory || SampleMeasures.SummaryOf(measure) != SampleSummary.NoHistory)];
         if (offered.Length == 0)
         {
             return ErrorMap.Invalid("kind", $"{(int)kind}", "must be a node, topic, group or queue");
         }
 
-        if (requested.Intersect(offered).Count() == requested.Count)
+        bool areOfferedAndDistinct = requested.Intersect(offered).Count() == requested.Count;
+        if (areOfferedAndDistinct)
         {
             return null;
         }
 
-        return ErrorMap.Invalid(
-            "measures", ShownValue.Of(string.Join(", ", requested.Take(offered.Length + 1))),
-            $"may only have these, each once: {string.Join(", ", offered)}");
+        // The list may be huge. One measure more than is offered always includes a wrong one.
+        string shown = string.Join(", ", requested.Take(offered.Length + 1));
+        return ErrorMap.Invalid("measures", ShownValue.Of(shown), $"may only have these, each once: {string.Join(", ", offered)}");
     }
 
-    private Task<ListLatestSamplesResponse> ListLatestSamples(ListLatestSamplesRequest request, ServerCallContext context) =>
-        Task.FromResult((CheckMeasures(request.Kind, request.Measures, needsHistory: false) ?? Admit(request.Kind, context)) is { } error
-            ? context.Refuse<ListLatestSamplesResponse>(error)
-            : sampler.Store.Latest(request, VisibleTo(context.Caller)));
+    /// <summary>Takes a connection that is described with only the topics that the caller requested and may see.</summary>
+    private static bool IsListed(ConnectionInfo connection, ListConnectionsRequest request)
+    {
+        bool hasTraffic = connection.Topics.Count > 0;
+        if (request.Topic.Length > 0)
+        {
+            return hasTraffic;
+        }
+
+        return !connection.Closed || (request.IncludeClosed && hasTraffic);
+    }
+
+    private Task<ListLatestSamplesResponse> ListLatestSamples(ListLatestSamplesRequest request, ServerCallContext context)
+    {
+        Caller caller = context.Caller;
+        SampleMeasure[] offered = [.. SampleMeasures.Of(request.Kind)];
+        BrokerError? error = CheckMeasures(request.Kind, request.Measures, offered) ?? StartAndAuthorize(request.Kind, caller);
+        if (error is not null)
+        {
+            return Task.FromResult(context.Refuse<ListLatestSamplesResponse>(error));
+        }
+
+        return Task.FromResult(sampler.Store.Latest(request, subject => MaySee(caller, subject)));
+    }
 
     private Task<GetSampleHistoryResponse> GetSampleHistory(GetSampleHistoryRequest request, ServerCallContext context)
     {
-        BrokerError? error = CheckMeasures(request.Kind, request.Measures, needsHistory: true)
+        Caller caller = context.Caller;
+        SampleMeasure[] offered = [.. SampleMeasures.Of(request.Kind).Where(HasHistory)];
+        BrokerError? error = CheckMeasures(request.Kind, request.Measures, offered)
             ?? ErrorMap.TooMany("names", request.Names.Count, NamesMax)
-            ?? Admit(request.Kind, context);
-        return Task.FromResult(error is null
-            ? sampler.Store.History(request, VisibleTo(context.Caller))
-            : context.Refuse<GetSampleHistoryResponse>(error));
+            ?? StartAndAuthorize(request.Kind, caller);
+        if (error is not null)
+        {
+            return Task.FromResult(context.Refuse<GetSampleHistoryResponse>(error));
+        }
+
+        return Task.FromResult(sampler.Store.History(request, subject => MaySee(caller, subject)));
     }
 
     private Task<ListConnectionsResponse> ListConnections(ListConnectionsRequest request, ServerCallContext context)
     {
         sampler.Start();
         Caller caller = context.Caller;
-        bool isOfTopic = request.Topic.Length > 0;
-        bool seesAll = caller.May(AccessOperation.Describe, AccessResource.Cluster, AccessRule.ClusterName);
-        bool IsShown(string topic) =>
-            (!isOfTopic || topic == request.Topic) && caller.MayDescribeTopic(topic) && broker.Topics.Find(topic) is not null;
+        bool seesAllUsers = caller.May(AccessOperation.Describe, AccessResource.Cluster, AccessRule.ClusterName);
+
+        bool IsTopicShown(string topic)
+        {
+            bool isRequested = request.Topic.Length == 0 || topic == request.Topic;
+            return isRequested && caller.MayDescribeTopic(topic) && broker.Topics.Find(topic) is not null;
+        }
+
         IEnumerable<ConnectionInfo> connections = sampler.Traffic.Clients
-            .Where(client => seesAll || client.User == caller.Identity.User)
-            .Select(client => client.Describe(IsShown))
-            .Where(found => found.Topics.Count > 0 ? isOfTopic || request.IncludeClosed || !found.Closed : !isOfTopic && !found.Closed);
-        return Task.FromResult(new ListConnectionsResponse { Connections = { connections }, OnlyOwn = !seesAll });
+            .Where(client => seesAllUsers || client.User == caller.Identity.User)
+            .Select(client => client.Describe(IsTopicShown))
+            .Where(connection => IsListed(connection, request));
+        return Task.FromResult(new ListConnectionsResponse { Connections = { connections }, OnlyOwn = !seesAllUsers });
     }
 
-    /// <summary>A node's totals include every topic. A broker inside another program starts sampling with the first call.</summary>
-    private BrokerError? Admit(SampleKind kind, ServerCallContext context)
+    /// <summary>Starts sampling, which a broker inside another program does only on demand, and checks the caller's permission.</summary>
+    private BrokerError? StartAndAuthorize(SampleKind kind, Caller caller)
     {
         sampler.Start();
-        return kind != SampleKind.Node ? null
-            : context.Caller.CheckCluster(AccessOperation.Describe) ?? context.Caller.CheckAllTopics(broker.Topics);
+        if (kind != SampleKind.Node)
+        {
+            return null; // the response is filtered instead
+        }
+
+        // A node's totals include every topic.
+        return caller.CheckCluster(AccessOperation.Describe) ?? caller.CheckAllTopics(broker.Topics);
     }
 }
