@@ -203,7 +203,7 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
         return true;
     }
 
-    /// <summary>A damaged journal may cost each log of its node its end. False if that would break the promise.</summary>
+    /// <summary>A damaged journal may cost each log of its node its end. False if that could lose a committed record.</summary>
     private bool TryGiveUpJournal(SimNode node)
     {
         SimReplica[] replicas = ReplicasOn(node);
@@ -220,40 +220,78 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
         return true;
     }
 
-    /// <summary>True if the promise still holds when a replica loses these offsets.</summary>
+    /// <summary>True if the cluster must still keep every committed record when a replica loses these offsets.</summary>
     /// <param name="replica">The replica.</param>
     /// <param name="range">The offsets.</param>
     /// <param name="isTruncated">True if its next start truncates them, so that it waits for no copy.</param>
     private bool MayLose(SimReplica replica, OffsetRange range, bool isTruncated = false)
     {
         SimPartition partition = replica.Partition;
-        IReadOnlyList<NodeId> voters = cluster.VotersOf(partition.Id);
-        if (voters.Count < 3 || (!partition.IsDurable && range.End > partition.Settled.Position.Offset))
+        if (cluster.VotersOf(partition.Id).Count < 3)
         {
             return false;
         }
 
-        // A batch that is committed later has two copies, so only one node may lose it. A replica in doubt may have lost it already.
+        // With durability=memory, a power cut may take the other copies of all that follows the last committed epoch marker.
+        if (!partition.IsDurable && range.End > partition.Settled.Position.Offset)
+        {
+            return false;
+        }
+
+        // A batch that is committed later has two copies, so only one node may lose it.
         var copies = new SimIntactCopies(cluster, partition);
-        OffsetRange[] elsewhere = [.. copies.LostOutside(replica.Node)];
-        bool mayBeUncommitted = range.End > partition.CommittedEnd
-            || !partition.BatchesBetween(range.First, range.End).All(batch => replica.Holds((batch.Position, batch.Chain)));
-        bool mayBeLostElsewhere = (IsVictimAtRisk && replica.Node != victim.Id)
-            || Array.Exists(elsewhere, lost => lost.End > partition.CommittedEnd)
-            || (!isTruncated && voters.Any(node => cluster.Checks.Find(node, partition.Id) is { IsInDoubt: true }));
-        if (mayBeUncommitted && mayBeLostElsewhere)
+        OffsetRange[] damagedElsewhere = [.. copies.LostOutside(replica.Node)];
+        if (MayBeCommittedLater(replica, range) && MayAnotherNodeLoseItsTail(replica, damagedElsewhere, isTruncated))
         {
             return false;
         }
 
         // An operator may move any replica away, also the last intact one.
-        if (swarm.Membership is not null && Array.Exists(elsewhere, range.Overlaps))
+        if (swarm.Membership is not null && Array.Exists(damagedElsewhere, range.Overlaps))
         {
             return false;
         }
 
-        bool IsSource(NodeId node) => node != replica.Node && voters.Contains(node) && !(IsVictimAtRisk && node == victim.Id)
-            && cluster.Checks.Find(node, partition.Id) is { IsExempt: false };
-        return copies.FindBatchWithoutCopy(range, IsSource) is null;
+        return copies.FindBatchWithoutCopy(range, node => node != replica.Node && IsRepairSource(node, partition)) is null;
+    }
+
+    /// <summary>False if the range has only committed batches, and the replica holds them all.</summary>
+    private static bool MayBeCommittedLater(SimReplica replica, OffsetRange range)
+    {
+        SimPartition partition = replica.Partition;
+        if (range.End > partition.CommittedEnd)
+        {
+            return true;
+        }
+
+        return partition.BatchesBetween(range.First, range.End).Any(batch => !replica.Holds((batch.Position, batch.Chain)));
+    }
+
+    private bool MayAnotherNodeLoseItsTail(SimReplica replica, OffsetRange[] damagedElsewhere, bool isTruncated)
+    {
+        SimPartition partition = replica.Partition;
+        if (IsVictimAtRisk && replica.Node != victim.Id)
+        {
+            return true;
+        }
+
+        if (Array.Exists(damagedElsewhere, damaged => damaged.End > partition.CommittedEnd))
+        {
+            return true;
+        }
+
+        // A replica in doubt may have lost its tail already. That matters only if this one will wait for a copy.
+        return !isTruncated && cluster.VotersOf(partition.Id).Any(node => cluster.Checks.Find(node, partition.Id) is { IsInDoubt: true });
+    }
+
+    /// <summary>True for a voter that has its disk, and will keep it.</summary>
+    private bool IsRepairSource(NodeId node, SimPartition partition)
+    {
+        if (IsVictimAtRisk && node == victim.Id)
+        {
+            return false;
+        }
+
+        return cluster.VotersOf(partition.Id).Contains(node) && cluster.Checks.Find(node, partition.Id) is { IsExempt: false };
     }
 }
