@@ -41,8 +41,19 @@ internal sealed class QueueChecks(SimCluster cluster, Swarm swarm, Func<TopicPar
 
     private long NowTicks => cluster.Scheduler.NowTicks;
 
-    public CommittedQueuePartition Of(TopicPartition name) => _partitions.GetValueOrDefault(name)
-        ?? (_partitions[name] = new CommittedQueuePartition(_mix, cluster.Checks.Find(name)!, trimmedUpto));
+    /// <summary>Due times and expiry cannot be checked in a seed whose clocks jump.</summary>
+    private bool ClocksJump => swarm.ClockJumpsPerSecond > 0;
+
+    public CommittedQueuePartition Of(TopicPartition name)
+    {
+        if (!_partitions.TryGetValue(name, out CommittedQueuePartition? partition))
+        {
+            partition = new CommittedQueuePartition(_mix, cluster.Checks.Find(name)!, trimmedUpto);
+            _partitions.Add(name, partition);
+        }
+
+        return partition;
+    }
 
     public Job? JobOf(HeldJob held) => Of(held.Partition).Jobs.GetValueOrDefault(held.Offset);
 
@@ -77,6 +88,7 @@ internal sealed class QueueChecks(SimCluster cluster, Swarm swarm, Func<TopicPar
         _batchesRead = states.Batches.Count;
     }
 
+    /// <summary>Requires that each leader's state in memory equals what it has committed.</summary>
     public void CompareLeaders()
     {
         CatchUp();
@@ -93,14 +105,14 @@ internal sealed class QueueChecks(SimCluster cluster, Swarm swarm, Func<TopicPar
     {
         CatchUp();
         CommittedQueuePartition partition = Of(job.Partition);
-        bool isTrue = outcome switch
+        bool isJustified = outcome switch
         {
             CancelOutcome.Cancelled => job.IsCancelled || partition.MayBeTrimmed(job), // a trim drops the bit, also before it is written
             CancelOutcome.Held => job.Locks.Any(held => held.Holder != default),
             CancelOutcome.Finished => partition.MayBeFinished(job),
             _ => false,
         };
-        partition.Require(isTrue || !partition.IsChecked, "CancelledStaysCancelled", $"cancelling {job} has returned {outcome}");
+        partition.Require(isJustified || !partition.IsChecked, "CancelledStaysCancelled", $"cancelling {job} has returned {outcome}");
         if (outcome == CancelOutcome.Cancelled)
         {
             job.CancelledTicks = Math.Min(job.CancelledTicks, NowTicks);
@@ -120,54 +132,59 @@ internal sealed class QueueChecks(SimCluster cluster, Swarm swarm, Func<TopicPar
         Job? job = JobOf(held);
         partition.Require(
             job?.Locks.Contains((held.Holder, held.Attempt)) == true, "DeliveredIsCommitted", $"no committed state has {held}");
-        bool isSame = record?.Value.GetValueOrDefault().Span.SequenceEqual(job!.Record.Value.GetValueOrDefault().Span) == true;
-        partition.Require(isSame, "DeliveredIsWhole", $"the batches lack {job}");
-        partition.Require(sentTicks < job!.FinishedTicks || job.MayBeRedriven, "FinishedStaysFinished", $"{job} came again");
-        partition.Require(sentTicks < job.CancelledTicks, "CancelledStaysCancelled", $"{job} came after it was cancelled");
-        bool isDue = !_mix.Config.Schedules || job.DueMs <= times.UntilMs || swarm.ClockJumpsPerSecond > 0;
-        partition.Require(isDue, "NeverEarly", $"{job} is due at {job.DueMs}, and came at {times.UntilMs}");
-        partition.Require(!job.IsInvalid || job.MayBeRedriven, "NeverEarly", $"{job} came with a header that cannot be read");
-        partition.Require(IsInTime(job, times), "NeverLate", $"{job} expires at {job.ExpiresMs}, and came with {times}");
-        Job? earlier = partition.Jobs.Values.TakeWhile(other => other != job).FirstOrDefault(
-            other => ShareOrder(job, other) && (other.DueMs == 0 || !_mix.Config.Schedules) && !partition.MayBeFinished(other));
-        partition.Require(earlier is null, "KeysAreInOrder", $"{job} came before {earlier} was finished");
-
-        _held.Add(held);
-        _held.RemoveAll(other => !IsSafe(other));
-        foreach (HeldJob other in _held.Where(other => !ReferenceEquals(other, held) && other.Partition == held.Partition && IsSafe(held)))
-        {
-            partition.Require(other.Offset != held.Offset, "OneHolder", $"{held} and {other}");
-            partition.Require(!ShareOrder(job, JobOf(other)!), "KeysAreInOrder", $"{held} and {other} have one key");
-        }
+        partition.Require(HasValueOf(job!, record), "DeliveredIsWhole", $"the batches lack {job}");
+        RequireUnfinished(partition, job!, sentTicks);
+        RequireOnTime(partition, job!, times);
+        RequireEarlierJobsFinished(partition, job!);
+        RequireExclusiveLock(partition, job!, held);
     }
 
     /// <summary>The final checks, once the queue has drained.</summary>
     public void RequireEnds()
     {
-        ILookup<string, LogRecord> letters = QueueRecords.Of(cluster.Checks.Find(new TopicPartition(QueueMix.DeadLetters, 0))!)
-            .ToLookup(letter => $"{Origin(letter, "topic")}/{Origin(letter, "partition")}@{Origin(letter, "offset")}");
-        int skewMs = swarm.WrongClocks > 0 ? 2_000 : 0; // such a node takes the time from heartbeats, which are up to that old (R60)
-        Expired = letters.Sum(ofJob => ofJob.Count(IsExpired));
+        SimPartition deadLetters = cluster.Checks.Find(new TopicPartition(QueueMix.DeadLetters, 0))!;
+        ILookup<string, LogRecord> lettersByJob = QueueRecords.Of(deadLetters).ToLookup(JobNameOf);
+        Expired = lettersByJob.Sum(letters => letters.Count(IsOfExpiredJob));
         foreach (CommittedQueuePartition partition in _partitions.Values.Where(partition => partition.IsChecked))
         {
             foreach (Job job in partition.Jobs.Values)
             {
-                int written = letters[job.ToString()].Count();
-                partition.Require(written == job.Deaths, "OneLetter", $"{job} died {job.Deaths} times, and has {written} dead letters");
-                partition.Require(partition.MayBeFinished(job), "NothingIsLost", $"{job} was not accepted, cancelled or dead-lettered");
-                long? expiredMs = letters[job.ToString()].Where(IsExpired).Min(letter => (long?)letter.TimestampMs);
-                bool isInTime = expiredMs is null || job.ExpiresMs <= expiredMs + skewMs || swarm.ClockJumpsPerSecond > 0;
-                partition.Require(isInTime, "NeverEarly", $"{job} expired at {expiredMs}, before {job.ExpiresMs}");
-                partition.Require(!partition.IsAborted(job) || job.Locks.Count == 0, "NeverEarly", $"{job} is aborted, and had an entry");
+                RequireEnded(partition, job, [.. lettersByJob[job.ToString()]]);
             }
         }
-
-        static bool IsExpired(LogRecord letter) => Origin(letter, "error-type") == "Expired";
-
-        static string? Origin(LogRecord letter, string name) => QueueRecords.Header(letter, "dead-letter." + name);
     }
 
-    private bool IsInTime(Job job, DeliveryTimes times)
+    private static string? HeaderOf(LogRecord letter, string name) => QueueRecords.Header(letter, "dead-letter." + name);
+
+    /// <summary>The origin of a dead letter, in the form of <see cref="Job.ToString"/>.</summary>
+    private static string JobNameOf(LogRecord letter) =>
+        $"{HeaderOf(letter, "topic")}/{HeaderOf(letter, "partition")}@{HeaderOf(letter, "offset")}";
+
+    private static bool IsOfExpiredJob(LogRecord letter) => HeaderOf(letter, "error-type") == "Expired";
+
+    private static bool HasValueOf(Job job, LogRecord? delivered) =>
+        delivered is { } record && record.Value.GetValueOrDefault().Span.SequenceEqual(job.Record.Value.GetValueOrDefault().Span);
+
+    /// <summary>A fetch that was sent after a job had ended must not return it.</summary>
+    private static void RequireUnfinished(CommittedQueuePartition partition, Job job, long sentTicks)
+    {
+        partition.Require(sentTicks < job.FinishedTicks || job.MayBeRedriven, "FinishedStaysFinished", $"{job} came again");
+        partition.Require(sentTicks < job.CancelledTicks, "CancelledStaysCancelled", $"{job} came after it was cancelled");
+    }
+
+    private void RequireOnTime(CommittedQueuePartition partition, Job job, DeliveryTimes times)
+    {
+        if (_mix.Config.Schedules && !ClocksJump)
+        {
+            partition.Require(job.DueMs <= times.UntilMs, "NeverEarly", $"{job} is due at {job.DueMs}, and came at {times.UntilMs}");
+        }
+
+        partition.Require(!job.IsInvalid || job.MayBeRedriven, "NeverEarly", $"{job} came with a header that cannot be read");
+        partition.Require(HasRightTimeLeft(job, times), "NeverLate", $"{job} expires at {job.ExpiresMs}, and came with {times}");
+    }
+
+    /// <summary>True if the time that a delivery reports as left is positive, and was true at some moment of the fetch.</summary>
+    private bool HasRightTimeLeft(Job job, DeliveryTimes times)
     {
         if (times.ExpiresInMs == 0)
         {
@@ -175,13 +192,80 @@ internal sealed class QueueChecks(SimCluster cluster, Swarm swarm, Func<TopicPar
         }
 
         long? deliveredMs = job.ExpiresMs - times.ExpiresInMs;
-        return times.ExpiresInMs > 0 && (swarm.ClockJumpsPerSecond > 0 || (deliveredMs >= times.FromMs && deliveredMs <= times.UntilMs));
+        bool isDuringFetch = deliveredMs >= times.FromMs && deliveredMs <= times.UntilMs;
+        return times.ExpiresInMs > 0 && (isDuringFetch || ClocksJump);
     }
 
-    private bool ShareOrder(Job one, Job other) =>
-        _mix.Config.Order == QueueOrder.Partition || (_mix.Config.Order == QueueOrder.Key && one.Key is not null && one.Key == other.Key);
+    private void RequireEarlierJobsFinished(CommittedQueuePartition partition, Job job)
+    {
+        foreach (Job earlier in partition.Jobs.Values.TakeWhile(other => other != job))
+        {
+            bool isScheduled = _mix.Config.Schedules && earlier.DueMs != 0; // later jobs may overtake it
+            if (ShareOrder(job, earlier) && !isScheduled)
+            {
+                partition.Require(partition.MayBeFinished(earlier), "KeysAreInOrder", $"{job} came before {earlier} was finished");
+            }
+        }
+    }
 
-    /// <summary>A lock also ends when its record is deleted, and a Kafka client's lock on an unordered record at a takeover.</summary>
-    private bool IsSafe(HeldJob held) => NowTicks < held.SafeUntilTicks && held.Offset >= trimmedUpto(held.Partition).Value
-        && JobOf(held) is { } job && (!held.Holder.IsKafka || ShareOrder(job, job) || held.Takeovers == Takeovers);
+    /// <summary>No two workers may rely on locks of the same job, or of jobs that are ordered.</summary>
+    private void RequireExclusiveLock(CommittedQueuePartition partition, Job job, HeldJob held)
+    {
+        _held.RemoveAll(other => !IsLockValid(other));
+        if (!IsLockValid(held))
+        {
+            return;
+        }
+
+        foreach (HeldJob other in _held.Where(other => other.Partition == held.Partition))
+        {
+            partition.Require(other.Offset != held.Offset, "OneHolder", $"{held} and {other}");
+            partition.Require(!ShareOrder(job, JobOf(other)!), "KeysAreInOrder", $"{held} and {other} have one key");
+        }
+
+        _held.Add(held);
+    }
+
+    private void RequireEnded(CommittedQueuePartition partition, Job job, LogRecord[] letters)
+    {
+        partition.Require(
+            letters.Length == job.Deaths, "OneLetter", $"{job} died {job.Deaths} times, and has {letters.Length} dead letters");
+        partition.Require(partition.MayBeFinished(job), "NothingIsLost", $"{job} was not accepted, cancelled or dead-lettered");
+
+        long? expiredMs = letters.Where(IsOfExpiredJob).Min(letter => (long?)letter.TimestampMs);
+        if (expiredMs is not null && !ClocksJump)
+        {
+            // A node with a wrong clock takes the time from heartbeats, which are up to that old (R60).
+            int skewMs = swarm.WrongClocks > 0 ? 2_000 : 0;
+            partition.Require(job.ExpiresMs <= expiredMs + skewMs, "NeverEarly", $"{job} expired at {expiredMs}, before {job.ExpiresMs}");
+        }
+
+        if (partition.IsAborted(job))
+        {
+            partition.Require(job.Locks.Count == 0, "NeverEarly", $"{job} is aborted, and had an entry");
+        }
+    }
+
+    private bool IsOrdered(Job job) => _mix.Config.Order switch
+    {
+        QueueOrder.Partition => true,
+        QueueOrder.Key => job.Key is not null,
+        _ => false,
+    };
+
+    /// <summary>True if the queue must deliver two jobs of a partition one after the other.</summary>
+    private bool ShareOrder(Job one, Job other) => IsOrdered(one) && (_mix.Config.Order == QueueOrder.Partition || one.Key == other.Key);
+
+    /// <summary>True while the worker can rely on its lock.</summary>
+    private bool IsLockValid(HeldJob held)
+    {
+        bool hasExpired = NowTicks >= held.SafeUntilTicks;
+        if (hasExpired || held.Offset < trimmedUpto(held.Partition).Value || JobOf(held) is not { } job)
+        {
+            return false;
+        }
+
+        bool endsAtTakeover = held.Holder.IsKafka && !IsOrdered(job);
+        return !endsAtTakeover || held.Takeovers == Takeovers;
+    }
 }
