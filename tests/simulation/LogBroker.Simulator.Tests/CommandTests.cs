@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>The output and exit codes of the simulator's command line.</summary>
@@ -12,6 +14,16 @@ public sealed class CommandTests
         Assert.Contains("seed 6: ", output.ToString(), StringComparison.Ordinal);
         Assert.Contains("2 seeds in ", output.ToString(), StringComparison.Ordinal);
         Assert.Contains("0 seeds broke something", output.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void SeedsOnSeveralThreadsAreListedInOrderWithTheTracesThatTheyHaveAlone()
+    {
+        var output = new StringWriter();
+        Assert.Equal(0, SimulatorCommand.Run(["--seeds", "3", "--threads", "3", "--log", "--nodes", "1"], output));
+        IEnumerable<string> listed = Regex.Matches(output.ToString(), @"seed (\d+): .* trace (\w+)").Select(line => line.Result("$1 $2"));
+        ulong[] seeds = [1, 2, 3];
+        Assert.Equal(seeds.Select(seed => $"{seed} {Simulation.Run(seed, Swarm.OfLog(seed, nodes: 1)).TraceHash:x16}"), listed);
     }
 
     [HeavyFact]
@@ -41,6 +53,7 @@ public sealed class CommandTests
     [InlineData("--seeds")]
     [InlineData("--seeds", "many")]
     [InlineData("--sed", "1")]
+    [InlineData("--seeds", "1", "--threads", "0")]
     [InlineData("--seeds", "1", "--with", "nothing")]
     [InlineData("--seeds", "1", "--with", "queues", "--wipes")]
     public void InvalidArgumentsPrintTheUsage(params string[] args)

@@ -181,15 +181,17 @@ public sealed class SeedTests
 
     private static SimulationResult[] RunAll(ulong first, Func<ulong, Swarm> mixture, int? seeds = null)
     {
-        var results = new SimulationResult[seeds ?? SeedsPerCase];
-        for (int i = 0; i < results.Length; i++)
+        // xunit runs the tests of a class one after the other, so this class would otherwise keep to one core.
+        ulong count = (ulong)(seeds ?? SeedsPerCase);
+        var results = new List<SimulationResult>();
+        SimulationResult Run(ulong seed) => Simulation.Run(seed, mixture(seed));
+        foreach (SimulationResult result in ParallelSeeds.Run(first, count, Environment.ProcessorCount, Run))
         {
-            ulong seed = first + (ulong)i;
-            results[i] = Simulation.Run(seed, mixture(seed));
-            Assert.True(results[i].Violation is null, $"seed {seed}: {results[i].Violation?.Message}");
+            Assert.True(result.Violation is null, $"seed {result.Seed}: {result.Violation?.Message}");
+            results.Add(result);
         }
 
-        return results;
+        return [.. results];
     }
 
     private static ClientCounts Done(SimulationResult[] results) =>

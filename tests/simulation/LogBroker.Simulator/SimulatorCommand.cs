@@ -9,6 +9,8 @@ namespace LogBroker.Simulator;
 /// </summary>
 internal static class SimulatorCommand
 {
+    private const int ThreadsMax = 1_024;
+
     private static readonly Dictionary<string, Func<ulong, int?, Swarm>> Mixtures = new(StringComparer.Ordinal)
     {
         ["--wipes"] = (seed, _) => Swarm.OfWipes(seed),
@@ -30,9 +32,10 @@ internal static class SimulatorCommand
     };
 
     private static readonly string Usage = $"""
-        usage: LogBroker.Simulator --seeds COUNT [--from SEED] [--lines N] [--quiet] | --seed SEED [--trace]
+        usage: LogBroker.Simulator --seeds COUNT [--from SEED] [--threads N] [--lines N] [--quiet] | --seed SEED [--trace]
           both with [--nodes N], and either [--with NAMES] [--without NAMES] or any of {string.Join(' ', Mixtures.Keys)}
           NAMES are some of {Factors.NamesOf(Factors.All)}
+          --threads is the number of seeds that run at once, from 1 to {ThreadsMax}; by default, one for each core
         """;
 
     public static int Run(string[] args, TextWriter output)
@@ -53,7 +56,7 @@ internal static class SimulatorCommand
             {
                 factorOptions[name] = factors;
             }
-            else if (name is "--seeds" or "--from" or "--seed" or "--nodes" or "--lines"
+            else if (name is "--seeds" or "--from" or "--seed" or "--nodes" or "--lines" or "--threads"
                 && ulong.TryParse(value, CultureInfo.InvariantCulture, out ulong number))
             {
                 options[name] = number;
@@ -66,7 +69,10 @@ internal static class SimulatorCommand
         }
 
         string[] named = [.. args.Where(Mixtures.ContainsKey).Distinct()];
-        if ((!options.ContainsKey("--seed") && !options.ContainsKey("--seeds")) || (named.Length > 0 && factorOptions.Count > 0))
+        bool hasSeeds = options.ContainsKey("--seed") || options.ContainsKey("--seeds");
+        bool narrowsNamedMix = named.Length > 0 && factorOptions.Count > 0;
+        bool hasInvalidThreads = options.GetValueOrDefault("--threads", 1UL) is < 1 or > ThreadsMax;
+        if (!hasSeeds || narrowsNamedMix || hasInvalidThreads)
         {
             output.WriteLine(Usage);
             return 2;
@@ -112,6 +118,7 @@ internal static class SimulatorCommand
         ulong from = options.GetValueOrDefault("--from", 1UL);
         ulong count = options["--seeds"];
         int lines = (int)options.GetValueOrDefault("--lines");
+        int threads = (int)options.GetValueOrDefault("--threads", (ulong)Environment.ProcessorCount);
         var failed = new List<SimulationResult>();
         var began = Stopwatch.StartNew();
         long acknowledged = 0;
@@ -120,10 +127,8 @@ internal static class SimulatorCommand
         long lost = 0;
         var above = default(ClientCounts);
         var moves = default(MoveCounts);
-        for (ulong seed = from; seed < from + count; seed++)
+        foreach ((SimulationResult result, long tookMs) in ParallelSeeds.Run(from, count, threads, seed => RunTimed(seed, mixture, lines)))
         {
-            var one = Stopwatch.StartNew();
-            SimulationResult result = Simulation.Run(seed, mixture(seed));
             acknowledged += result.Acknowledged;
             elections += result.Elections;
             steps += result.Steps;
@@ -134,14 +139,14 @@ internal static class SimulatorCommand
             if (result.Violation is not null)
             {
                 failed.Add(result);
-                Report(lines == 0 ? result : Simulation.Run(seed, mixture(seed), keptLines: lines), output);
+                Report(result, output);
             }
             else if (!options.ContainsKey("--quiet"))
             {
                 output.WriteLine(string.Create(
                     CultureInfo.InvariantCulture,
-                    $"seed {seed}: {one.ElapsedMilliseconds} ms, {result.Steps} steps, {result.VirtualSeconds:0.0} s, "
-                    + $"{result.Acknowledged} acknowledged, {result.Elections} elections"));
+                    $"seed {result.Seed}: {tookMs} ms, {result.Steps} steps, {result.VirtualSeconds:0.0} s, "
+                    + $"{result.Acknowledged} acknowledged, {result.Elections} elections, trace {result.TraceHash:x16}"));
             }
         }
 
@@ -159,6 +164,20 @@ internal static class SimulatorCommand
         }
 
         return failed.Count == 0 ? 0 : 1;
+    }
+
+    /// <summary>Keeping lines of the trace is slow, so a seed runs without them, and again with them if it fails.</summary>
+    private static (SimulationResult Result, long TookMs) RunTimed(ulong seed, Func<ulong, Swarm> mixture, int keptLines)
+    {
+        var watch = Stopwatch.StartNew();
+        SimulationResult result = Simulation.Run(seed, mixture(seed));
+        long tookMs = watch.ElapsedMilliseconds;
+        if (result.Violation is not null && keptLines > 0)
+        {
+            result = result with { LastLines = Simulation.Run(seed, mixture(seed), keptLines: keptLines).LastLines };
+        }
+
+        return (result, tookMs);
     }
 
     private static void Report(ClientCounts clients, MoveCounts moves, TextWriter output)
