@@ -23,7 +23,7 @@ internal enum Promise
 /// The records that must not disappear, however often a log goes back. A record is released only by a trim that came after it, by a newer
 /// record of its key in a compacted topic, or by a documented loss. Not thread-safe.
 /// </summary>
-internal sealed class AcknowledgedRecords(TopicChanges topics)
+internal sealed class AcknowledgedRecords(TopicChanges topics, SimAllowedLosses losses)
 {
     private readonly List<Entry> _entries = [];
 
@@ -34,6 +34,7 @@ internal sealed class AcknowledgedRecords(TopicChanges topics)
     {
         if (topics.IsCompacted(partition))
         {
+            losses.Allow(SimLossRule.Retention, partition, "compaction may remove superseded records and tombstones");
             _entries.RemoveAll(entry => entry.Record.Key == record.Key && entry.Partition == partition);
         }
 
@@ -68,8 +69,11 @@ internal sealed class AcknowledgedRecords(TopicChanges topics)
     }
 
     /// <summary>Call it before the command is sent.</summary>
-    public void OnTrim(TopicPartition partition, Offset before) =>
+    public void OnTrim(TopicPartition partition, Offset before)
+    {
+        losses.Allow(SimLossRule.Deletion, partition, "a trim was requested");
         _entries.RemoveAll(entry => entry.Partition == partition && entry.Record.Offset < before);
+    }
 
     /// <summary>Takes the value of a delivered record, or of a dead letter.</summary>
     public void OnDelivered(ulong? value)
@@ -85,12 +89,29 @@ internal sealed class AcknowledgedRecords(TopicChanges topics)
     {
         foreach (Entry entry in _entries.Where(entry => entry.Number >= addedAtCopy))
         {
+            losses.Allow(SimLossRule.Restore, entry.Partition, "the copies lack newer records");
             entry.Promise = entry.Promise.HasFlag(Promise.Readable) && stored.Contains(entry.Record) ? Promise.Stored : Promise.None;
         }
     }
 
     /// <summary>Releases the records of a partition that the recovered metadata lacks.</summary>
-    public void OnUnknown(TopicPartition partition) => _entries.RemoveAll(entry => entry.Partition == partition);
+    public void OnUnknown(TopicPartition partition)
+    {
+        losses.Allow(SimLossRule.Recovery, partition, "the recovered metadata lacks the partition");
+        _entries.RemoveAll(entry => entry.Partition == partition);
+    }
+
+    /// <summary>The promise to readers. The jobs' retention deletes each record as soon as the queue has finished it.</summary>
+    public Promise PromiseToReaders(TopicPartition partition)
+    {
+        if (partition.Topic != QueueMix.Jobs)
+        {
+            return Promise.Readable;
+        }
+
+        losses.Allow(SimLossRule.Retention, partition, "all records are due");
+        return Promise.None;
+    }
 
     public string? FirstUndelivered() => _entries.Find(entry => entry.Promise.HasFlag(Promise.Delivered))?.ToString();
 

@@ -43,6 +43,7 @@ internal sealed class ConditionalClient(Clients clients, TopicPartition partitio
     {
         if (countsKeys && partition.Losses > 0)
         {
+            partition.AllowLoss(SimLossRule.MemoryDurability, "a counter may miss updates");
             return; // a client that read a lost record may have matched another record at the same offset
         }
 
@@ -176,6 +177,7 @@ internal sealed class ConditionalClient(Clients clients, TopicPartition partitio
         {
             if (IdempotentProducer.HasLostItsPlace(error) && clients.Cluster.Checks.Find(partition)!.MayHaveLost)
             {
+                clients.Cluster.AllowedLosses.Allow(SimLossRule.MemoryDurability, partition, "a producer's sequence is gone");
                 (_sent, _nextSequence) = (null, 0);
                 Later(RequestIdentity);
                 return;

@@ -77,7 +77,8 @@ internal sealed partial class GroupConsumer
             SimPartition known = clients.Cluster.Checks.Find(owned.Partition)!;
             if (known.MayHaveLost)
             {
-                owned.Next = Offset.Min(owned.Next, known.Demanded.Position.Offset); // what was read and committed is gone
+                known.AllowLoss(SimLossRule.MemoryDurability, "what a group has read and committed is gone");
+                owned.Next = Offset.Min(owned.Next, known.Demanded.Position.Offset);
                 return;
             }
 

@@ -137,6 +137,7 @@ internal sealed class IdempotentProducer(Clients clients, TopicPartition partiti
 
         if (HasLostItsPlace(error) && clients.Cluster.Checks.Find(partition)!.MayHaveLost)
         {
+            clients.Cluster.AllowedLosses.Allow(SimLossRule.MemoryDurability, partition, "a producer's sequence is gone");
             _hasLostItsPlace = true;
             return;
         }

@@ -131,7 +131,8 @@ internal sealed class PartitionReader(Clients clients, TopicPartition partition,
         SimPartition known = clients.Cluster.Checks.Find(partition)!;
         if (known.MayHaveLost)
         {
-            _next = Offset.Min(_next, known.Demanded.Position.Offset); // what it had read is gone
+            known.AllowLoss(SimLossRule.MemoryDurability, "what a reader has read is gone");
+            _next = Offset.Min(_next, known.Demanded.Position.Offset);
             return;
         }
 

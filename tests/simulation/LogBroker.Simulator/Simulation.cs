@@ -19,6 +19,7 @@ namespace LogBroker.Simulator;
 /// <param name="Moves">Counts of node and replica changes.</param>
 /// <param name="LastLines">The newest lines of the trace, when they were kept.</param>
 /// <param name="Happened">The features that did work, and the events that took place.</param>
+/// <param name="AllowedLosses">The rules of the manual by which the checks have excused a loss.</param>
 internal sealed record SimulationResult(
     ulong Seed,
     ulong TraceHash,
@@ -34,7 +35,8 @@ internal sealed record SimulationResult(
     ClientCounts Clients,
     MoveCounts Moves,
     IReadOnlyList<string> LastLines,
-    IReadOnlySet<Factor> Happened);
+    IReadOnlySet<Factor> Happened,
+    IReadOnlyList<SimLossRule> AllowedLosses);
 
 /// <summary>
 /// Runs one seed: creates topics, runs clients under faults, then heals everything and requires convergence. Not thread-safe.
@@ -132,7 +134,8 @@ internal sealed partial class Simulation
             simulation.FeatureCounts() with { FeatureUses = simulation._upgrade?.Uses ?? 0 },
             simulation._membership?.Counts ?? default,
             [.. cluster.Trace.Kept],
-            simulation.Happened());
+            simulation.Happened(),
+            cluster.AllowedLosses.Rules);
     }
 
     private void Live(Action<string>? trace)
@@ -248,10 +251,16 @@ internal sealed partial class Simulation
     /// <summary>A reader must get every committed record that no trim, retention or newer record has released.</summary>
     private async Task RequireAcknowledgedRecords()
     {
-        var records = new AcknowledgedRecords(_changes);
+        var records = new AcknowledgedRecords(_changes, _cluster.AllowedLosses);
         var client = new RetryingClient(_clients);
-        foreach (TopicPartition name in _changes.All.Where(name => !TopicChanges.IsExpiring(name)))
+        foreach (TopicPartition name in _changes.All)
         {
+            if (TopicChanges.IsExpiring(name))
+            {
+                _cluster.AllowedLosses.Allow(SimLossRule.Retention, name, "all records are due");
+                continue;
+            }
+
             SimPartition partition = _cluster.Checks.Find(name)!;
             records.AddCommitted(partition, partition.CommittedEnd, _ => Promise.Readable);
             records.RequireKept(name, await client.ReadAll(name), stored: new HashSet<RecordId>());

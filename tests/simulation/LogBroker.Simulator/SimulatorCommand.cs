@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
 
@@ -120,6 +121,7 @@ internal static class SimulatorCommand
         int lines = (int)options.GetValueOrDefault("--lines");
         int threads = (int)options.GetValueOrDefault("--threads", (ulong)Environment.ProcessorCount);
         var failed = new List<SimulationResult>();
+        var seedsByLossRule = new SortedDictionary<SimLossRule, int>();
         var began = Stopwatch.StartNew();
         long acknowledged = 0;
         long elections = 0;
@@ -136,6 +138,11 @@ internal static class SimulatorCommand
             above = above.Plus(result.Clients);
             moves = moves.Plus(result.Moves);
             pairs?.Add(result.Happened);
+            foreach (SimLossRule rule in result.AllowedLosses)
+            {
+                seedsByLossRule[rule] = seedsByLossRule.GetValueOrDefault(rule) + 1;
+            }
+
             if (result.Violation is not null)
             {
                 failed.Add(result);
@@ -157,6 +164,7 @@ internal static class SimulatorCommand
             + $"{lost} batches of memory topics lost with the power, "
             + $"{failed.Count} seeds broke something"));
         Report(above, moves, output);
+        ReportLosses([.. seedsByLossRule.Select(rule => $"{SimAllowedLosses.NameOf(rule.Key)} in {rule.Value} seeds")], output);
         pairs?.Report(output);
         foreach (IGrouping<string, SimulationResult> group in failed.GroupBy(f => f.Violation!.Name))
         {
@@ -179,6 +187,9 @@ internal static class SimulatorCommand
 
         return (result, tookMs);
     }
+
+    private static void ReportLosses(string[] rules, TextWriter output) =>
+        output.WriteLine($"losses allowed by the manual: {(rules.Length == 0 ? "none" : string.Join(", ", rules))}");
 
     private static void Report(ClientCounts clients, MoveCounts moves, TextWriter output)
     {
@@ -205,6 +216,7 @@ internal static class SimulatorCommand
             + $"faults: {faults}"));
         Report(result.Clients, result.Moves, output);
         output.WriteLine($"happened: {Factors.NamesOf(result.Happened)}");
+        ReportLosses([.. result.AllowedLosses.Select(SimAllowedLosses.NameOf)], output);
         if (result.Violation is { } violation)
         {
             output.WriteLine($"seed {result.Seed} BROKE {violation.Message}");

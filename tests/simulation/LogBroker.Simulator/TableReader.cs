@@ -194,8 +194,16 @@ internal sealed class TableReader(Clients clients, Func<TopicPartition> anyParti
     }
 
     /// <summary>No minimum offset applies while a power cut may lose records, or if one did during the read.</summary>
-    private static Offset? DueOf(SimPartition partition, Offset least, int losses) =>
-        partition.IsAtRisk || partition.Losses != losses ? null : least;
+    private static Offset? DueOf(SimPartition partition, Offset least, int losses)
+    {
+        if (!partition.IsAtRisk && partition.Losses == losses)
+        {
+            return least;
+        }
+
+        partition.AllowLoss(SimLossRule.MemoryDurability, "a table may lack acknowledged records");
+        return null;
+    }
 
     private bool TakeError(TopicPartition name, CallEnd end, BrokerError? error)
     {

@@ -27,8 +27,24 @@ internal sealed class TopicChanges(Clients clients)
     /// <summary>The known partitions of the permanent topics.</summary>
     public List<TopicPartition> Partitions { get; } = [];
 
-    /// <summary>The highest start that a trim or retention may have given a partition.</summary>
-    public Offset TrimmedUpto(TopicPartition partition) => Offset.Max(_trimmed.GetValueOrDefault(partition), RetainedFrom(partition));
+    /// <summary>The highest start that a trim or retention may have given a partition. The checks excuse all records before it.</summary>
+    public Offset TrimmedUpto(TopicPartition partition)
+    {
+        Offset trimmed = _trimmed.GetValueOrDefault(partition);
+        Offset retained = RetainedFrom(partition);
+        if (retained > trimmed)
+        {
+            clients.Cluster.AllowedLosses.Allow(SimLossRule.Retention, partition, "the oldest records exceed retention.bytes");
+            return retained;
+        }
+
+        if (trimmed > Offset.Zero)
+        {
+            clients.Cluster.AllowedLosses.Allow(SimLossRule.Deletion, partition, "a trim was requested");
+        }
+
+        return trimmed;
+    }
 
     /// <summary>The minimum log start offset of a partition, from acknowledged trims.</summary>
     public Offset DeletedUpto(TopicPartition partition) => _acknowledged.GetValueOrDefault(partition, Offset.Zero);

@@ -74,6 +74,17 @@ internal sealed class ArchiveChecks
         }
     }
 
+    private static bool MayLoseAllToRetention(SimPartition partition)
+    {
+        if (!TopicChanges.IsExpiring(partition.Name))
+        {
+            return false;
+        }
+
+        partition.AllowLoss(SimLossRule.Retention, "all records are due");
+        return true;
+    }
+
     private SimPartition? PartitionOf(string key) =>
         key.Split('/') is [not "clusters" and var cluster, var topic, _, var index, ..] && !KeptIds.Contains(cluster)
             ? _cluster.Checks.Find(new PartitionId(new TopicId(Guid.ParseExact(topic, "N")), int.Parse(index)))
@@ -99,7 +110,7 @@ internal sealed class ArchiveChecks
         {
             bool isCalledFor = partition.Id == MetadataPartition.PartitionId
                 ? _cluster.Checks.Metadata.Snapshots.Any(snapshot => snapshot.Start >= start)
-                : start <= _topics.TrimmedUpto(partition.Name) || TopicChanges.IsExpiring(partition.Name);
+                : start <= _topics.TrimmedUpto(partition.Name) || MayLoseAllToRetention(partition);
             Require(isCalledFor, "ReadersSeeAll", $"{partition.Name}: {start} is stored as the start, and nothing calls for that");
             return;
         }
@@ -190,7 +201,7 @@ internal sealed class ArchiveChecks
     {
         Offset localStart = replica.Log.Bounds.LogStart;
         Offset end = _recorded.Contains(partition.Id) ? Covered(partition.Id).End
-            : TopicChanges.IsExpiring(partition.Name) ? localStart
+            : MayLoseAllToRetention(partition) ? localStart
             : _topics.TrimmedUpto(partition.Name);
         Require(localStart <= end, "CommittedIsArchived", $"{partition.Name}: node {replica.Self.Id} begins at {localStart}, not by {end}");
 

@@ -17,8 +17,8 @@ internal sealed class ArchiveOperator(Clients clients)
         clients.Cluster.InService.SelectMany(node => node.Broker?.Archive.Status().Partitions ?? []);
 
     /// <summary>Waits until all records are uploaded and no partition reports a problem.</summary>
-    /// <param name="mayHaveOtherHistory">True for the partitions whose log may have lost what the store has.</param>
-    public async Task AwaitUploads(Func<TopicPartition, bool> mayHaveOtherHistory)
+    /// <param name="ruleForOtherHistory">The rule by which a partition's log may have lost what the store has, or null.</param>
+    public async Task AwaitUploads(Func<TopicPartition, SimLossRule?> ruleForOtherHistory)
     {
         for (int ms = 0; Status.FirstOrDefault(IsBehind) is { } behind; ms += PollMs)
         {
@@ -27,9 +27,17 @@ internal sealed class ArchiveOperator(Clients clients)
                 throw new SimViolation("ArchiveConverges", $"long after all was healed, {behind}");
             }
 
-            TopicPartition[] contradicted =
-                [.. Status.Where(p => p.HasOtherHistory).Select(p => new TopicPartition(p.Topic, p.Partition)).Where(mayHaveOtherHistory)];
-            if (contradicted.Length > 0)
+            var contradicted = new List<TopicPartition>();
+            foreach (TopicPartition partition in Status.Where(p => p.HasOtherHistory).Select(p => new TopicPartition(p.Topic, p.Partition)))
+            {
+                if (ruleForOtherHistory(partition) is { } rule)
+                {
+                    clients.Cluster.AllowedLosses.Allow(rule, partition, "the store has another history, which is set aside");
+                    contradicted.Add(partition);
+                }
+            }
+
+            if (contradicted.Count > 0)
             {
                 await Resolve(contradicted);
             }
@@ -41,7 +49,7 @@ internal sealed class ArchiveOperator(Clients clients)
     public static bool IsBehind(PartitionArchive status) =>
         status.Problem.Length > 0 || !status.IsListed || Math.Max(status.ArchivedEndOffset, status.StartOffset) < status.HighWatermark;
 
-    private async Task Resolve(TopicPartition[] partitions)
+    private async Task Resolve(List<TopicPartition> partitions)
     {
         string id = new Guid(clients.Random.Next(), 1, 1, new byte[8]).ToString("N");
         KeptIds.Add(id);

@@ -74,7 +74,8 @@ internal sealed class ArchiveWorkload
     /// <summary>After the healing the store must get all records and lose its garbage, and the leaders must serve them.</summary>
     public void Converge()
     {
-        _clients.RunToEnd(_operator.AwaitUploads(mayHaveOtherHistory: name => Cluster.Checks.Find(name)!.HasLostInMemory));
+        _clients.RunToEnd(_operator.AwaitUploads(
+            ruleForOtherHistory: name => Cluster.Checks.Find(name)!.HasLostInMemory ? SimLossRule.MemoryDurability : null));
         for (int ms = 0; WhyNotConverged() is { } why; ms += 200)
         {
             _ = ms < ConvergeMsMax ? 0 : throw new SimViolation("ArchiveConverges", $"long after all was healed, {why}");

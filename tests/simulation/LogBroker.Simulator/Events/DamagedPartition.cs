@@ -47,6 +47,7 @@ internal sealed class DamagedPartition(Clients clients, bool hasTransaction)
         if (nodes.Length == 3 && Random.Chance(0.7))
         {
             var start = new Offset(1 + Random.Next(TrimmedMax));
+            Cluster.AllowedLosses.Allow(SimLossRule.Deletion, Partition, "a trim was requested");
             written.RemoveAll(record => record.Offset < start);
             _values.RemoveRange(0, mayBeTrimmed);
             await TrimWithout(nodes[^1], start);
@@ -67,10 +68,15 @@ internal sealed class DamagedPartition(Clients clients, bool hasTransaction)
             throw new SimViolation("LastCopyIsKept", $"{Partition}: intact records are on no disk any more, after {plan}");
         }
 
-        IEnumerable<RecordId> due = written.Where(r => hasCopies || IsKept(plan, r.Offset));
+        if (!hasCopies)
+        {
+            Cluster.AllowedLosses.Allow(SimLossRule.NoIntactCopy, Partition, "all replicas have lost the same segment");
+            written.RemoveAll(record => !IsKept(plan, record.Offset));
+        }
+
         List<RecordId> read = await _client.ReadAll(Partition);
         _withdrawn.RequireNotServed(Partition, read);
-        if (due.Concat(later).Except(read).ToArray() is [var lost, ..])
+        if (written.Concat(later).Except(read).ToArray() is [var lost, ..])
         {
             throw new SimViolation("OnlyDecisionsDelete", $"{Partition}: offset {lost.Offset} is not served, after {plan}");
         }

@@ -178,6 +178,7 @@ internal sealed class WrongWrites(Clients clients)
             throw new SimViolation("IntactCopyIsKept", $"{Partition}: offset {intact.Offset} has an intact copy, but the plan is {plan}");
         }
 
+        Cluster.AllowedLosses.Allow(SimLossRule.NoIntactCopy, Partition, "wrong writes have hit the same batches on all replicas");
         written.RemoveAll(record => !DamagedPartition.IsKept(plan, record.Offset));
         if (Random.Chance(0.7))
         {

@@ -21,7 +21,19 @@ internal sealed class CommittedQueuePartition(QueueMix mix, SimPartition log, Fu
     public int Takeovers => _writers.Count;
 
     /// <summary>False once a power cut may have replaced records. The partition then only has to drain.</summary>
-    public bool IsChecked => log.IsDurable || !(log.HasLostInMemory || log.MayHaveLost);
+    public bool IsChecked
+    {
+        get
+        {
+            if (log.IsDurable || !(log.HasLostInMemory || log.MayHaveLost))
+            {
+                return true;
+            }
+
+            log.AllowLoss(SimLossRule.MemoryDurability, "the queue's jobs may be lost or replaced");
+            return false;
+        }
+    }
 
     public bool IsDrained => Head.Cursor == log.CommittedEnd.Value && _entries.Count + Head.ParkedKeys.Count == 0;
 
@@ -46,10 +58,7 @@ internal sealed class CommittedQueuePartition(QueueMix mix, SimPartition log, Fu
     public bool MayBeTrimmed(Job job) => job.Offset < trimmedUpto(log.Name).Value;
 
     /// <summary>True if the queue has a reason not to deliver the record again.</summary>
-    public bool MayBeFinished(Job job) => job.WasAcceptSent || job.IsCancelled || job.Deaths > 0 || IsAborted(job)
-        || MayBeTrimmed(job)
-        || (log.Compaction is not null && (job.Record.IsTombstone || log.Commits(job.Body) == false
-            || log.Fold.Newest(job.Record.Key!.Value.Span)?.Offset > job.Record.Offset));
+    public bool MayBeFinished(Job job) => job.WasAcceptSent || job.IsCancelled || job.Deaths > 0 || MayBeRemovedFromLog(job);
 
     public void ApplyPage(long number, ByteString page)
     {
@@ -150,6 +159,24 @@ internal sealed class CommittedQueuePartition(QueueMix mix, SimPartition log, Fu
         }
 
         job.Locks.Add((holder, after.Failures + 1));
+    }
+
+    private bool MayBeRemovedFromLog(Job job)
+    {
+        bool isCompacted = log.Compaction is not null;
+        if (IsAborted(job) || (isCompacted && log.Commits(job.Body) == false))
+        {
+            log.AllowLoss(SimLossRule.Deletion, "the queue may skip an aborted job");
+            return true;
+        }
+
+        if (isCompacted && (job.Record.IsTombstone || log.Fold.Newest(job.Record.Key!.Value.Span)?.Offset > job.Record.Offset))
+        {
+            log.AllowLoss(SimLossRule.Retention, "compaction may remove an unfinished job");
+            return true;
+        }
+
+        return MayBeTrimmed(job);
     }
 
     private void CheckChange(Job job, QueueEntry before, QueueEntry after)

@@ -8,7 +8,7 @@ namespace LogBroker.Simulator;
 /// The batches that each replica of a recovered cluster must have, each at its offset. They are compared by their checksums, so the
 /// partitions whose batches may change or vanish are left to <see cref="AcknowledgedRecords"/>.
 /// </summary>
-internal sealed class RecoveredRecords
+internal sealed class RecoveredRecords(SimAllowedLosses losses)
 {
     private const int ReadBytesMax = 1024 * 1024;
 
@@ -28,8 +28,11 @@ internal sealed class RecoveredRecords
                 if (SimVoters.IsMajority(intact, partition.Voters.InForce))
                 {
                     Note(replica, replica.Core.HighWatermark);
+                    continue;
                 }
-                else if (survivors.Contains(node.Id) && replica.Core.Durable.Epoch == replica.Core.Epoch)
+
+                losses.Allow(SimLossRule.Recovery, replica.Name, "only a minority of its voters survives");
+                if (survivors.Contains(node.Id) && replica.Core.Durable.Epoch == replica.Core.Epoch)
                 {
                     Note(replica, Offset.Min(replica.Core.HighWatermark, replica.Core.Durable.Offset));
                 }
@@ -75,13 +78,20 @@ internal sealed class RecoveredRecords
                 "LastCopyIsServed", $"{replica.Name} ends at {bounds.HighWatermark}, and had a batch at {_due[replica.Id].Keys.Max()}");
         }
 
+        if (bounds.LogStart <= _deletedUpTo.GetValueOrDefault(replica.Id))
+        {
+            return;
+        }
+
         bool hasRetention = replica.Topic.Config is { RetentionBytes: >= 0 } or { IsArchived: true }
             || TopicChanges.IsExpiring(replica.Name)
             || (replica.Context.IsMetadata && replica.Self.Settings.MetadataSnapshotBytes == Swarm.SnapshotBytes);
-        if (!hasRetention && bounds.LogStart > _deletedUpTo.GetValueOrDefault(replica.Id))
+        if (!hasRetention)
         {
             throw new SimViolation("LastCopyIsServed", $"{replica.Name} begins at {bounds.LogStart}, and nobody deleted so much");
         }
+
+        losses.Allow(SimLossRule.Retention, replica.Name, "its log start has risen since the recovery");
     }
 
     private static bool IsReadable(PartitionLog log) => log is { IsClosed: false, CloseReason: null };

@@ -64,9 +64,13 @@ internal sealed class Rollback
             node.Disk.Fault = null; // a read error is meant for the broker, and the checks read its logs now
         }
 
-        var batches = new RecoveredRecords();
-        batches.RecordBeforeLoss(before.Cluster, survivors ?? []);
-        var records = new AcknowledgedRecords(topics);
+        var batches = new RecoveredRecords(before.Cluster.AllowedLosses);
+        if (survivors is not null)
+        {
+            batches.RecordBeforeLoss(before.Cluster, survivors);
+        }
+
+        var records = new AcknowledgedRecords(topics, before.Cluster.AllowedLosses);
         new SurvivingRecords(before.Cluster, topics, queue, new StoredRecords(store)).AddTo(records, survivors);
         var withdrawn = WithdrawnRecords.Of(before.Cluster, topics, survivors);
         var rollback = new Rollback(before, store, records, trace);

@@ -142,7 +142,13 @@ internal sealed class RollbackWorkload
         SimEvent healing = _clients.Cluster.Scheduler.After(SimScheduler.Ms(SlowStoreMsMax), () => store.Faults = new SimStoreFaults());
 
         // A recovery continues the store's history, unless a power cut had already left another one there.
-        await new ArchiveOperator(_clients).AwaitUploads(mayHaveOtherHistory: _ => isRestored || Swarm.IsInMemory);
+        SimLossRule? rule = (isRestored, Swarm.IsInMemory) switch
+        {
+            (true, _) => SimLossRule.Restore,
+            (_, true) => SimLossRule.MemoryDurability,
+            _ => null,
+        };
+        await new ArchiveOperator(_clients).AwaitUploads(ruleForOtherHistory: _ => rule);
         healing.Cancel();
         store.Faults = faults;
     }
@@ -169,7 +175,7 @@ internal sealed class RollbackWorkload
 
     private void OnAcknowledged(TopicPartition partition, RecordId[] written)
     {
-        Promise readable = partition.Topic == QueueMix.Jobs ? Promise.None : Promise.Readable;
+        Promise readable = _records.PromiseToReaders(partition);
         Promise delivered = _topics.IsInQueue(partition) && HasQueue() ? Promise.Delivered : Promise.None;
         Array.ForEach(written, record => _records.Add(partition, record, readable | delivered));
     }

@@ -12,22 +12,34 @@ internal sealed class SurvivingRecords(SimCluster cluster, TopicChanges topics, 
         queue?.CatchUp();
         foreach (SimPartition partition in topics.All.Select(cluster.Checks.Find).OfType<SimPartition>())
         {
-            bool mayLackRecords = !partition.IsDurable && (partition.MayHaveLost || partition.HasLostInMemory);
-            if (topics.HasSizeLimit(partition.Name) || (survivors is not null && mayLackRecords))
+            if (topics.HasSizeLimit(partition.Name))
             {
+                partition.AllowLoss(SimLossRule.Retention, "later writes may push any record beyond retention.bytes");
+                continue;
+            }
+
+            bool mayLackRecords = !partition.IsDurable && (partition.MayHaveLost || partition.HasLostInMemory);
+            if (survivors is not null && mayLackRecords)
+            {
+                partition.AllowLoss(SimLossRule.MemoryDurability, "the survivors may have records that a power cut has replaced");
                 continue;
             }
 
             if (survivors is null)
             {
-                records.AddCommitted(partition, partition.CommittedEnd, record => PromiseOf(partition, record));
+                records.AddCommitted(partition, partition.CommittedEnd, record => PromiseOf(records, partition, record));
                 continue;
             }
 
             SimReplica[] replicas = [.. survivors.Select(node => cluster.Checks.Find(node, partition.Id)).OfType<SimReplica>()];
             Offset end = partition.Batches
                 .LastOrDefault(batch => replicas.Any(r => !r.IsExempt && r.HoldsDurably((batch.Position, batch.Chain)))).Position.Offset;
-            records.AddCommitted(partition, end, record => PromiseOf(partition, record));
+            if (end < partition.CommittedEnd)
+            {
+                partition.AllowLoss(SimLossRule.Recovery, "no survivor has its newest records on disk");
+            }
+
+            records.AddCommitted(partition, end, record => PromiseOf(records, partition, record));
             AddStored(records, partition, end, replicas.Select(replica => replica.Position.Offset).Append(end).Max());
         }
     }
@@ -38,6 +50,7 @@ internal sealed class SurvivingRecords(SimCluster cluster, TopicChanges topics, 
         Offset trimmed = topics.TrimmedUpto(partition.Name);
         if (partition.Name.Topic == QueueMix.Jobs)
         {
+            partition.AllowLoss(SimLossRule.Retention, "all records are due");
             return;
         }
 
@@ -52,9 +65,9 @@ internal sealed class SurvivingRecords(SimCluster cluster, TopicChanges topics, 
         }
     }
 
-    private Promise PromiseOf(SimPartition partition, RecordId record)
+    private Promise PromiseOf(AcknowledgedRecords records, SimPartition partition, RecordId record)
     {
-        Promise promise = partition.Name.Topic == QueueMix.Jobs ? Promise.None : Promise.Readable;
+        Promise promise = records.PromiseToReaders(partition.Name);
         bool isUnfinished = topics.IsInQueue(partition.Name) && queue!.Of(partition.Name) is { IsChecked: true } state
             && state.Jobs[record.Offset.Value] is { WasCancelSent: false } job && !state.MayBeFinished(job);
         return isUnfinished ? promise | Promise.Delivered : promise;

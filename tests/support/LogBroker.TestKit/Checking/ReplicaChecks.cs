@@ -56,6 +56,10 @@ internal sealed class ReplicaChecks
         }
     }
 
+    /// <summary>
+    /// A record before a log start counts as lost by <see cref="SimLossRule.Retention"/> or <see cref="SimLossRule.Deletion"/>. The history
+    /// does not show whether it was due.
+    /// </summary>
     private bool IsDeleted(Sent sent) =>
         sent.AckedOffset != PlacedRecord.NoOffset
         && _replicas.Any(replica => replica.Partition == sent.Partition && sent.AckedOffset < replica.LogStart);

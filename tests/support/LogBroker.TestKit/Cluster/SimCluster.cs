@@ -27,6 +27,7 @@ internal sealed class SimCluster
         var random = new SimRandom(seed);
         Scheduler = new SimScheduler();
         Trace = new SimTrace(Scheduler, trace, keptLines);
+        AllowedLosses = new SimAllowedLosses(Trace);
         _ids = random.Fork();
         Random = random.Fork();
         Nodes = [.. Enumerable.Range(1, nodes + spares).Select(i => new SimNode(this, new(i), random.Fork()) { IsInService = i <= nodes })];
@@ -57,6 +58,8 @@ internal sealed class SimCluster
     public SimNetwork Network { get; }
 
     public SimChecks Checks { get; }
+
+    public SimAllowedLosses AllowedLosses { get; private init; }
 
     /// <summary>False where the invariants do not hold, because an operator overrides a majority.</summary>
     public bool IsChecked { get; init; } = true;
@@ -127,7 +130,9 @@ internal sealed class SimCluster
         {
             IsChecked = false,
             Settings = Settings,
+            AllowedLosses = AllowedLosses,
         };
+        AllowedLosses.Trace = successor.Trace;
         successor.RunUntil(Scheduler.NowTicks);
         return successor;
     }

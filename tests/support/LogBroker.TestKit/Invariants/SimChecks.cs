@@ -176,7 +176,12 @@ internal sealed class SimChecks(SimCluster cluster)
         {
             gone.ObserveLastCommit();
             gone.Died(isInStep: false);
-            gone.Partition.IsDeleted |= !hosted.Topics.Any(t => t.Info.Id == gone.Partition.Id.Topic);
+            if (!hosted.Topics.Any(t => t.Info.Id == gone.Partition.Id.Topic))
+            {
+                gone.Partition.AllowLoss(SimLossRule.Deletion, "its topic is deleted");
+                gone.Partition.IsDeleted = true;
+            }
+
             live.Remove(gone);
             _closed[node.Id.Value].Add(gone);
             StepOfChange?.Invoke(node);
@@ -193,7 +198,8 @@ internal sealed class SimChecks(SimCluster cluster)
             {
                 bool isDurable = replica.Topic.Config.Durability != TopicDurability.Memory;
                 NodeId[] forming = [.. replica.Topic.VotersOf(replica.Index).Select(v => v.Node).DefaultIfEmpty(node.Id)];
-                partition = new SimPartition(replica.Id, replica.Name, isDurable, forming, replica.Topic.Config.IsCompacted);
+                partition = new SimPartition(
+                    replica.Id, replica.Name, isDurable, forming, cluster.AllowedLosses, replica.Topic.Config.IsCompacted);
                 _partitions.Add(replica.Id, partition);
             }
 
@@ -277,6 +283,7 @@ internal sealed class SimChecks(SimCluster cluster)
                     "CommittedIsHeld", $"{partition.Name}: {due.Position} is on a minority, and no power cut took it from the others");
             }
 
+            partition.AllowLoss(SimLossRule.MemoryDurability, "a power cut has left committed records on a minority");
             partition.Risk(voterSets.IsJoint ? [LogsOf(voterSets.Voters), LogsOf(voterSets.Next)] : [LogsOf(voterSets.Voters)]);
             (long was, long left) = (due.Position.Offset.Value, partition.Demanded.Position.Offset.Value);
             cluster.Trace.Note("at risk", 0, was, left, text: partition.Name.Topic);

@@ -6,7 +6,7 @@ namespace LogBroker.TestKit;
 /// Checks compacted data against the writes to one partition. A surviving record must be byte-identical to the one committed at its offset.
 /// A removed one must be a tombstone, a marker, aborted, or superseded by a newer committed record of its key. Not thread-safe.
 /// </summary>
-internal sealed class SimCompaction(TopicPartition name)
+internal sealed class SimCompaction(TopicPartition name, SimAllowedLosses losses)
 {
     private readonly Dictionary<LogPosition, byte[]> _batches = [];
 
@@ -29,6 +29,7 @@ internal sealed class SimCompaction(TopicPartition name)
         {
             if (fold.Newest(key) is { } newest && newest.Offset > offset)
             {
+                losses.Allow(SimLossRule.MemoryDurability, name, "compaction has removed a record for a newer one that is lost");
                 return true;
             }
         }
@@ -65,8 +66,14 @@ internal sealed class SimCompaction(TopicPartition name)
             Require(item.BaseOffset == next && item.Position.Epoch == batch.LeaderEpoch, $"{item.BaseOffset} where {next} is due", where);
             next = item.Position.Offset;
             Require(line.Transactions.Commits(item) is not null, $"the open transaction at {item.BaseOffset} was compacted", where);
-            if (item.Commits is not null || line.Transactions.Commits(item) == false)
+            if (item.Commits is not null)
             {
+                continue; // a marker
+            }
+
+            if (line.Transactions.Commits(item) == false)
+            {
+                losses.Allow(SimLossRule.Deletion, name, "compaction has removed an aborted transaction");
                 continue; // no record of it may be left
             }
 
@@ -75,18 +82,34 @@ internal sealed class SimCompaction(TopicPartition name)
                 if (left.Remove(due.Offset, out LogRecord found))
                 {
                     Require(IsSame(due, found), $"another record at {due.Offset}", where);
-                    continue;
                 }
-
-                bool isSuperseded = due.Key is { } key
-                    && (line.Fold.Newest(key.Span)!.Value.Offset > due.Offset || WasSuperseded(key.Span, due.Offset));
-                bool isDeleted = item.Position.Offset <= (item.Producer.IsTransactional ? DeletedUpto : RepairedFrom);
-                Require(isSuperseded || isDeleted || due.IsTombstone, $"the newest record of its key is gone from {due.Offset}", where);
+                else
+                {
+                    Require(MayBeRemoved(due, item, line), $"the newest record of its key is gone from {due.Offset}", where);
+                }
             }
         }
 
         Require(next == batch.NextOffset, $"a compacted batch ends at {batch.NextOffset}, committed is {next}", where);
         Require(left.Count == 0, $"the record at {left.Keys.FirstOrDefault()} was never committed", where);
+    }
+
+    private bool MayBeRemoved(LogRecord record, SimLogEntry batch, SimLogBranch line)
+    {
+        bool isSuperseded = record.Key is { } key && line.Fold.Newest(key.Span)!.Value.Offset > record.Offset;
+        if (isSuperseded || record.IsTombstone)
+        {
+            losses.Allow(SimLossRule.Retention, name, "compaction has removed a superseded record or a tombstone");
+            return true;
+        }
+
+        if (batch.Position.Offset <= (batch.Producer.IsTransactional ? DeletedUpto : RepairedFrom))
+        {
+            losses.Allow(SimLossRule.Deletion, name, "a batch before the log start is emptied");
+            return true;
+        }
+
+        return record.Key is { } lostKey && WasSuperseded(lostKey.Span, record.Offset);
     }
 
     private void Require(bool condition, string what, string where)

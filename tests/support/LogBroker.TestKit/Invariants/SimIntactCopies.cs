@@ -46,7 +46,13 @@ internal sealed class SimIntactCopies
     /// <summary>No replica may delete the last intact copy of a committed batch.</summary>
     public void RequireOneOfEach()
     {
-        Offset end = _partition.IsDurable ? OffsetRange.NoEnd : _partition.Settled.Position.Offset;
+        Offset end = OffsetRange.NoEnd;
+        if (!_partition.IsDurable)
+        {
+            _partition.AllowLoss(SimLossRule.MemoryDurability, "no disk needs the records after the last committed epoch marker");
+            end = _partition.Settled.Position.Offset;
+        }
+
         if (FindBatchWithoutCopy(new OffsetRange(Offset.Zero, end), _ => true) is { } lost)
         {
             throw new SimViolation("IntactCopyIsKept", $"{_partition.Name}: no replica has the committed batch at {lost} intact any more");

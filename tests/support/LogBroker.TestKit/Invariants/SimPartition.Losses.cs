@@ -100,6 +100,7 @@ internal sealed partial class SimPartition
                 + "which no power cut took from a majority");
         }
 
+        AllowLoss(SimLossRule.MemoryDurability, "a leader commits other records in place of committed ones");
         int kept = _line.CountIn(log);
         var line = new SimLogBranch();
         for (int i = 0; i < kept; i++)

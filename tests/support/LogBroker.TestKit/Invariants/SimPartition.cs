@@ -7,7 +7,7 @@ namespace LogBroker.TestKit;
 /// the responses to producers. Not thread-safe.
 /// </summary>
 internal sealed partial class SimPartition(
-    PartitionId id, TopicPartition name, bool isDurable, IReadOnlyList<NodeId> forming, bool isCompacted = false)
+    PartitionId id, TopicPartition name, bool isDurable, IReadOnlyList<NodeId> forming, SimAllowedLosses losses, bool isCompacted = false)
 {
     private readonly Dictionary<LogPosition, ulong> _chains = new() { [LogPosition.Zero] = 1 };
     private readonly Dictionary<Epoch, (NodeId Node, int Life)> _leaders = [];
@@ -29,7 +29,7 @@ internal sealed partial class SimPartition(
     public bool IsDurable => isDurable;
 
     /// <summary>The compaction checker; null where the topic is not compacted.</summary>
-    public SimCompaction? Compaction { get; } = isCompacted ? new SimCompaction(name) : null;
+    public SimCompaction? Compaction { get; } = isCompacted ? new SimCompaction(name, losses) : null;
 
     /// <summary>True when a node dropped it because its topic was deleted.</summary>
     public bool IsDeleted { get; set; }
@@ -78,6 +78,9 @@ internal sealed partial class SimPartition(
     /// <summary>The number of acknowledged batches.</summary>
     public int Acknowledged { get; private set; }
 
+    /// <summary>See <see cref="SimAllowedLosses.Allow"/>.</summary>
+    public void AllowLoss(SimLossRule rule, string what) => losses.Allow(rule, name, what);
+
     /// <summary>Records a replica's prefix hash at a position. All replicas with that position must have the same hash.</summary>
     public void Note(LogPosition position, ulong chain, string where)
     {
@@ -100,12 +103,19 @@ internal sealed partial class SimPartition(
 
         foreach ((int committedIn, (LogPosition position, ulong chain)) in _committedIn)
         {
-            if (committedIn <= epoch.Value && !log.Has(position, chain) && !MayLack(position, epoch))
+            if (committedIn > epoch.Value || log.Has(position, chain))
+            {
+                continue;
+            }
+
+            if (!MayLack(position, epoch))
             {
                 throw new SimViolation(
                     "LeaderCompleteness",
                     $"{name}: node {node} leads {epoch} with {log.Position} and lacks {position}, committed in {committedIn}");
             }
+
+            AllowLoss(SimLossRule.MemoryDurability, "a leader lacks committed records");
         }
     }
 
@@ -184,7 +194,11 @@ internal sealed partial class SimPartition(
         {
             AcknowledgedEnd = Offset.Max(AcknowledgedEnd, _line.RecordBefore(baseOffset + 1).Position.Offset);
         }
-        else if (!_lost.Exists(l => l.Has(baseOffset, body) && leaderEpoch < l.LeftIn))
+        else if (_lost.Exists(l => l.Has(baseOffset, body) && leaderEpoch < l.LeftIn))
+        {
+            AllowLoss(SimLossRule.MemoryDurability, "an earlier leader acknowledges a batch that is lost");
+        }
+        else
         {
             string where = _bodies.TryGetValue(body, out Offset at) ? $"is at {at}" : "is not committed";
             throw new SimViolation(

@@ -65,7 +65,11 @@ internal sealed partial class SimReplica
         bool mayHaveCompactedCopies = node.WasDamaged && partition is { IsDurable: false, Compaction: not null };
         bool mayBeStale = (node.MayBeOldCopy && IsExempt) || _outlivedDeletion;
         bool mayLackTombstones = mayBeStale && !Live!.Core.HasVotingRights && partition.Compaction is not null;
-        if (!partition.MayHaveLost && !partition.HasLostInMemory && !countsForNothing && !mayHaveCompactedCopies && !mayLackTombstones)
+        if (partition.MayHaveLost || partition.HasLostInMemory)
+        {
+            partition.AllowLoss(SimLossRule.MemoryDurability, "a replica abandons records that the others have lost");
+        }
+        else if (!countsForNothing && !mayHaveCompactedCopies && !mayLackTombstones) // these lose a copy, and no record
         {
             throw new SimViolation(
                 "CommittedIsKept", $"{partition.Name}: node {node.Id} gives up {Position}, and no power cut took anything");
