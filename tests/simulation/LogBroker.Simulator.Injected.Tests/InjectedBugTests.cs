@@ -97,7 +97,7 @@ public sealed class InjectedBugTests
     /// <summary>These bugs need several features or events at once. Each must violate the expected invariant.</summary>
     [Theory]
     [InlineData(501, 91, "AckedIsKept")]
-    [InlineData(502, 34, "StoredStaysReadable")]
+    [InlineData(502, 54, "StoredStaysReadable")]
     [InlineData(503, 126, "StoredStaysReadable")]
     [InlineData(504, 21, "EndsByTimeout")]
     [InlineData(505, 30, "FullDiskGetsRoom")]
