@@ -1,5 +1,3 @@
-using LogBroker.Protocol;
-
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>A record of the <see cref="QueueModel"/>.</summary>
