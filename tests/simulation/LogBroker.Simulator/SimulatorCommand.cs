@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
 
@@ -9,6 +10,8 @@ namespace LogBroker.Simulator;
 /// </summary>
 internal static class SimulatorCommand
 {
+    private const int ThreadsMax = 1_024;
+
     private static readonly Dictionary<string, Func<ulong, int?, Swarm>> Mixtures = new(StringComparer.Ordinal)
     {
         ["--wipes"] = (seed, _) => Swarm.OfWipes(seed),
@@ -30,15 +33,16 @@ internal static class SimulatorCommand
     };
 
     private static readonly string Usage = $"""
-        usage: LogBroker.Simulator --seeds COUNT [--from SEED] [--lines N] [--quiet] | --seed SEED [--trace]
+        usage: LogBroker.Simulator --seeds COUNT [--from SEED] [--threads N] [--lines N] [--quiet] | --seed SEED [--trace]
           both with [--nodes N], and either [--with NAMES] [--without NAMES] or any of {string.Join(' ', Mixtures.Keys)}
           NAMES are some of {Factors.NamesOf(Factors.All)}
+          --threads is the number of seeds that run at once, from 1 to {ThreadsMax}; by default, one for each core
         """;
 
     public static int Run(string[] args, TextWriter output)
     {
         var options = new Dictionary<string, ulong>(StringComparer.Ordinal);
-        var voterSets = new Dictionary<string, HashSet<Factor>>(StringComparer.Ordinal);
+        var factorOptions = new Dictionary<string, HashSet<Factor>>(StringComparer.Ordinal);
         for (int i = 0; i < args.Length; i++)
         {
             string name = args[i];
@@ -51,9 +55,9 @@ internal static class SimulatorCommand
             string? value = args.ElementAtOrDefault(++i);
             if (name is "--with" or "--without" && value is not null && Factors.Parse(value) is { } factors)
             {
-                voterSets[name] = factors;
+                factorOptions[name] = factors;
             }
-            else if (name is "--seeds" or "--from" or "--seed" or "--nodes" or "--lines"
+            else if (name is "--seeds" or "--from" or "--seed" or "--nodes" or "--lines" or "--threads"
                 && ulong.TryParse(value, CultureInfo.InvariantCulture, out ulong number))
             {
                 options[name] = number;
@@ -66,7 +70,10 @@ internal static class SimulatorCommand
         }
 
         string[] named = [.. args.Where(Mixtures.ContainsKey).Distinct()];
-        if ((!options.ContainsKey("--seed") && !options.ContainsKey("--seeds")) || (named.Length > 0 && voterSets.Count > 0))
+        bool hasSeeds = options.ContainsKey("--seed") || options.ContainsKey("--seeds");
+        bool narrowsNamedMix = named.Length > 0 && factorOptions.Count > 0;
+        bool hasInvalidThreads = options.GetValueOrDefault("--threads", 1UL) is < 1 or > ThreadsMax;
+        if (!hasSeeds || narrowsNamedMix || hasInvalidThreads)
         {
             output.WriteLine(Usage);
             return 2;
@@ -77,8 +84,8 @@ internal static class SimulatorCommand
         {
             var narrowing = new Narrowing
             {
-                With = voterSets.GetValueOrDefault("--with", []),
-                Without = voterSets.GetValueOrDefault("--without", []),
+                With = factorOptions.GetValueOrDefault("--with", []),
+                Without = factorOptions.GetValueOrDefault("--without", []),
                 Nodes = nodes,
             };
             return RunMixture(seed => DefaultMix.Of(seed, narrowing), options, new PairCoverage(), output);
@@ -112,7 +119,9 @@ internal static class SimulatorCommand
         ulong from = options.GetValueOrDefault("--from", 1UL);
         ulong count = options["--seeds"];
         int lines = (int)options.GetValueOrDefault("--lines");
+        int threads = (int)options.GetValueOrDefault("--threads", (ulong)Environment.ProcessorCount);
         var failed = new List<SimulationResult>();
+        var seedsByLossRule = new SortedDictionary<SimLossRule, int>();
         var began = Stopwatch.StartNew();
         long acknowledged = 0;
         long elections = 0;
@@ -120,10 +129,8 @@ internal static class SimulatorCommand
         long lost = 0;
         var above = default(ClientCounts);
         var moves = default(MoveCounts);
-        for (ulong seed = from; seed < from + count; seed++)
+        foreach ((SimulationResult result, long tookMs) in ParallelSeeds.Run(from, count, threads, seed => RunTimed(seed, mixture, lines)))
         {
-            var one = Stopwatch.StartNew();
-            SimulationResult result = Simulation.Run(seed, mixture(seed));
             acknowledged += result.Acknowledged;
             elections += result.Elections;
             steps += result.Steps;
@@ -131,17 +138,22 @@ internal static class SimulatorCommand
             above = above.Plus(result.Clients);
             moves = moves.Plus(result.Moves);
             pairs?.Add(result.Happened);
+            foreach (SimLossRule rule in result.AllowedLosses)
+            {
+                seedsByLossRule[rule] = seedsByLossRule.GetValueOrDefault(rule) + 1;
+            }
+
             if (result.Violation is not null)
             {
                 failed.Add(result);
-                Report(lines == 0 ? result : Simulation.Run(seed, mixture(seed), keptLines: lines), output);
+                Report(result, output);
             }
             else if (!options.ContainsKey("--quiet"))
             {
                 output.WriteLine(string.Create(
                     CultureInfo.InvariantCulture,
-                    $"seed {seed}: {one.ElapsedMilliseconds} ms, {result.Steps} steps, {result.VirtualSeconds:0.0} s, "
-                    + $"{result.Acknowledged} acknowledged, {result.Elections} elections"));
+                    $"seed {result.Seed}: {tookMs} ms, {result.Steps} steps, {result.VirtualSeconds:0.0} s, "
+                    + $"{result.Acknowledged} acknowledged, {result.Elections} elections, trace {result.TraceHash:x16}"));
             }
         }
 
@@ -152,6 +164,7 @@ internal static class SimulatorCommand
             + $"{lost} batches of memory topics lost with the power, "
             + $"{failed.Count} seeds broke something"));
         Report(above, moves, output);
+        ReportLosses([.. seedsByLossRule.Select(rule => $"{SimAllowedLosses.NameOf(rule.Key)} in {rule.Value} seeds")], output);
         pairs?.Report(output);
         foreach (IGrouping<string, SimulationResult> group in failed.GroupBy(f => f.Violation!.Name))
         {
@@ -160,6 +173,23 @@ internal static class SimulatorCommand
 
         return failed.Count == 0 ? 0 : 1;
     }
+
+    /// <summary>Keeping lines of the trace is slow, so a seed runs without them, and again with them if it fails.</summary>
+    private static (SimulationResult Result, long TookMs) RunTimed(ulong seed, Func<ulong, Swarm> mixture, int keptLines)
+    {
+        var watch = Stopwatch.StartNew();
+        SimulationResult result = Simulation.Run(seed, mixture(seed));
+        long tookMs = watch.ElapsedMilliseconds;
+        if (result.Violation is not null && keptLines > 0)
+        {
+            result = result with { LastLines = Simulation.Run(seed, mixture(seed), keptLines: keptLines).LastLines };
+        }
+
+        return (result, tookMs);
+    }
+
+    private static void ReportLosses(string[] rules, TextWriter output) =>
+        output.WriteLine($"losses allowed by the manual: {(rules.Length == 0 ? "none" : string.Join(", ", rules))}");
 
     private static void Report(ClientCounts clients, MoveCounts moves, TextWriter output)
     {
@@ -186,6 +216,7 @@ internal static class SimulatorCommand
             + $"faults: {faults}"));
         Report(result.Clients, result.Moves, output);
         output.WriteLine($"happened: {Factors.NamesOf(result.Happened)}");
+        ReportLosses([.. result.AllowedLosses.Select(SimAllowedLosses.NameOf)], output);
         if (result.Violation is { } violation)
         {
             output.WriteLine($"seed {result.Seed} BROKE {violation.Message}");
