@@ -121,6 +121,9 @@ internal sealed class SimNode
     /// <summary>The defaults in the next process's configuration, in place of those of <see cref="SimCluster.Settings"/>.</summary>
     public DefaultValues? Defaults { get; set; }
 
+    /// <summary>Changes what the next process is started with, such as its loggers.</summary>
+    public Func<BrokerDependencies, BrokerDependencies> Customize { get; set; } = static usual => usual;
+
     /// <summary>False for a machine that is switched off: a spare, or one that is dead or was removed.</summary>
     public bool IsInService { get; set; } = true;
 
@@ -153,7 +156,8 @@ internal sealed class SimNode
         var process = new SimProcess(_cluster.Scheduler, () => WallOffsetTicks) { HasWork = PlanWork, Left = Left };
         _process = process;
         _cluster.Trace.Note("start", Id.Value, Lives);
-        BrokerDependencies around = _cluster.SurroundingsOf(this, process.Time) with { OnCreated = broker => Running = broker };
+        BrokerDependencies customized = Customize(_cluster.SurroundingsOf(this, process.Time));
+        BrokerDependencies around = customized with { OnCreated = customized.OnCreated + (broker => Running = broker) };
         process.Enter(() => _ = Open(around, process));
     }
 

@@ -69,32 +69,32 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public async Task ARestartedNodeAuthorizesNoClientUntilItHasCaughtUp()
+    public void ARestartedNodeAuthorizesNoClientUntilItHasCaughtUp()
     {
-        await using ThreeNodes cluster = await ThreeNodes.Start();
+        using var cluster = SimThreeNodes.Start();
 
         // In the last rounds the node has missed nothing, and its leader has nothing to send.
         foreach (int round in (int[])[1, 2, 3, 4, 5])
         {
-            await cluster.Stop(2);
+            cluster.Stop(2);
             if (round < 3)
             {
                 AccessChange change = new AccessChange.OfRule(Rule, IsAdded: round == 2);
-                Assert.Null(await cluster.AtController(async broker => (await broker.Access.Change(_ => [change], default)).Error));
+                Assert.Null(cluster.AtController(async broker => (await broker.Access.Change(_ => [change], default)).Error));
             }
 
-            await cluster.Open(2);
+            cluster.Open(2);
             IAccess access = cluster.Brokers[2]!.Access;
             AccessState? first = null;
-            await cluster.Until(() => (first = access.IsKnown ? access.State : null) is not null);
+            cluster.Until(() => (first = access.IsKnown ? access.State : null) is not null);
             Assert.NotEmpty(first!.DecoyKey);
             Assert.Equal(round > 1, Reads(first.Rules, "orders"));
         }
 
-        await cluster.Kill(0);
-        await cluster.Kill(1);
-        await cluster.Kill(2);
-        await cluster.Open(2);
+        cluster.Kill(0);
+        cluster.Kill(1);
+        cluster.Kill(2);
+        cluster.Open(2);
         Assert.False(cluster.Brokers[2]!.Access.IsKnown);
     }
 
@@ -132,23 +132,23 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public async Task TheSourceOfAnAclNeedsItsFeatureOnEveryNodeAndSurvivesARestart()
+    public void TheSourceOfAnAclNeedsItsFeatureOnEveryNodeAndSurvivesARestart()
     {
-        await using var cluster = new ThreeNodes();
-        cluster.Reads[2] = ClusterFeature.Baseline;
-        await cluster.OpenAll();
+        using var cluster = new SimThreeNodes();
+        cluster.Nodes[2].Reads = ClusterFeature.Baseline;
+        cluster.OpenAll();
         AccessChange mirrored = new AccessChange.OfRule(Rule, true) { MirrorSource = "east" };
-        Task<BrokerError?> Add() => cluster.AtController(async broker => (await broker.Access.Change(_ => [mirrored], default)).Error);
-        await cluster.Until(() => cluster.Brokers.All(b => b!.Features.Refusal(ClusterFeature.MirroredAcls)?.Code != ErrorCode.Busy));
-        Assert.Equal(ErrorCode.UnsupportedVersion, (await Add())?.Code);
+        BrokerError? Add() => cluster.AtController(async broker => (await broker.Access.Change(_ => [mirrored], default)).Error);
+        cluster.Until(() => cluster.Brokers.All(b => b!.Features.Refusal(ClusterFeature.MirroredAcls)?.Code != ErrorCode.Busy));
+        Assert.Equal(ErrorCode.UnsupportedVersion, Add()?.Code);
 
-        await cluster.Replace(2, ClusterFeature.All);
-        await cluster.Until(() => cluster.Brokers.All(b => b!.Features.Supports(ClusterFeature.MirroredAcls)));
+        cluster.Replace(2, ClusterFeature.All);
+        cluster.Until(() => cluster.Brokers.All(b => b!.Features.Supports(ClusterFeature.MirroredAcls)));
         Assert.DoesNotContain(ClusterFeature.MirroredAcls, cluster.Brokers[0]!.Features.InUse);
-        Assert.Null(await Add());
-        await cluster.Replace(2, ClusterFeature.All);
-        await cluster.Until(() => cluster.Brokers.All(b => b!.Access.State.MirrorSources.GetValueOrDefault(Rule, []).Contains("east")));
-        await cluster.Until(() => cluster.Brokers.All(b => b!.Features.InUse.Contains(ClusterFeature.MirroredAcls)));
+        Assert.Null(Add());
+        cluster.Replace(2, ClusterFeature.All);
+        cluster.Until(() => cluster.Brokers.All(b => b!.Access.State.MirrorSources.GetValueOrDefault(Rule, []).Contains("east")));
+        cluster.Until(() => cluster.Brokers.All(b => b!.Features.InUse.Contains(ClusterFeature.MirroredAcls)));
     }
 
     private static bool Reads(params AccessRule[] rules) =>

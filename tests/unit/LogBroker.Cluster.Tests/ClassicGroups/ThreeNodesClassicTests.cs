@@ -11,28 +11,29 @@ public sealed class ThreeNodesClassicTests
     private static readonly TopicPartition Place = new(OffsetsTopic.Name, CoordinatorKeys.PartitionOf(Group, 3));
 
     [Fact]
-    public async Task TheNextCoordinatorKeepsTheGenerationAndTheMembers()
+    public void TheNextCoordinatorKeepsTheGenerationAndTheMembers()
     {
-        await using ThreeNodes cluster = await ThreeNodes.Start();
-        await cluster.Create("t", 4);
-        await cluster.Coordinate(Group, Place, 0);
-        int first = await cluster.WaitForLeader(Place);
+        using var cluster = SimThreeNodes.Start();
+        cluster.Create("t", 4);
+        cluster.Coordinate(Group, Place, 0);
+        int first = cluster.WaitForLeader(Place);
         var a = new ClassicClient(cluster.Brokers[first]!.Groups, Group, "a");
-        await cluster.Until(async () => await a.Join(4) == KafkaError.None);
-        Assert.Equal(KafkaError.None, await a.Commit(2, 5));
+        cluster.Until(() => cluster.Call(first, _ => a.Join(4)) == KafkaError.None);
+        Assert.Equal(KafkaError.None, cluster.Call(first, _ => a.Commit(2, 5)));
         (int generation, int[] held) = (a.Generation, a.Holds);
-        await cluster.Kill(first);
+        cluster.Kill(first);
+        int next = cluster.WaitForLeader(Place);
+        a.ConnectTo(cluster.Brokers[next]!.Groups);
         KafkaError heard = KafkaError.NotCoordinator;
-        await cluster.Until(async () =>
+        cluster.Until(() =>
         {
-            a.ConnectTo(cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups);
-            heard = await a.Beat();
+            heard = cluster.Call(next, _ => a.Beat());
             return heard is not (KafkaError.NotCoordinator or KafkaError.CoordinatorLoadInProgress or KafkaError.CoordinatorNotAvailable);
         });
         Assert.Equal(KafkaError.None, heard);
-        Assert.Equal(KafkaError.None, await a.Commit(2, 6));
-        Assert.Equal(6, await cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups.Committed(Group, "t", 2));
-        Assert.Equal(KafkaError.None, await a.Join(4)); // the leader requests a rebalance
+        Assert.Equal(KafkaError.None, cluster.Call(next, _ => a.Commit(2, 6)));
+        Assert.Equal(6, cluster.Call(next, b => b.Groups.Committed(Group, "t", 2)));
+        Assert.Equal(KafkaError.None, cluster.Call(next, _ => a.Join(4))); // the leader requests a rebalance
         Assert.Equal(generation + 1, a.Generation);
         Assert.Equal(held, a.Holds);
     }

@@ -239,40 +239,40 @@ public sealed class CompactedTopicTests
         Assert.True(next.Error is null && !next.IsDuplicate);
     }
 
-    [HeavyFact]
+    [Fact]
     public async Task ReplicasCompactIndependentlyAndARestartedOneCatchesUpAcrossTheGaps()
     {
-        await using ThreeNodes cluster = await ThreeNodes.Start();
-        await cluster.Create("table", 1, Compacted);
-        int away = (await cluster.WaitForLeader(Table) + 1) % 3;
-        Dictionary<string, string> due = await Fill(b => ProduceOk(cluster, b), batches: 10, keys: 6);
-        await cluster.Kill(away);
+        using var cluster = SimThreeNodes.Start();
+        cluster.Create("table", 1, Compacted);
+        int away = (cluster.WaitForLeader(Table) + 1) % 3;
+        Dictionary<string, string> due = await Fill(b => Task.FromResult(ProduceOk(cluster, b)), batches: 10, keys: 6);
+        cluster.Kill(away);
         byte[] last = TestBatches.Keyed([("k1", "of a producer")], producer: 77, sequence: 0);
-        Offset at = await ProduceOk(cluster, last);
-        due = Merge(due, await Fill(b => ProduceOk(cluster, b), batches: 250, keys: 6));
+        Offset at = ProduceOk(cluster, last);
+        due = Merge(due, await Fill(b => Task.FromResult(ProduceOk(cluster, b)), batches: 250, keys: 6));
         int[] up = [.. Enumerable.Range(0, 3).Where(n => n != away)];
-        await cluster.Until(() => up.All(n => LogOf(cluster.Brokers[n]!).Compactions > 0));
-        await cluster.Open(away);
-        Offset end = LogOf(cluster.Brokers[await cluster.WaitForLeader(Table)]!).Bounds.End;
-        await cluster.Until(() => cluster.Brokers.All(
+        cluster.Until(() => up.All(n => LogOf(cluster.Brokers[n]!).Compactions > 0));
+        cluster.Open(away);
+        Offset end = LogOf(cluster.Brokers[cluster.WaitForLeader(Table)]!).Bounds.End;
+        cluster.Until(() => cluster.Brokers.All(
             b => b!.Hosted.Find(Table, out HostedPartition _) is null && LogOf(b).Bounds.HighWatermark == end));
         Assert.All(cluster.Brokers, b => Assert.Equal(due, FoldOf(LogOf(b!))));
 
         // The replica that never had the producer's record becomes the leader, and still detects the duplicate.
         NodeId to = cluster.Brokers[away]!.NodeId;
-        await cluster.MoveLeaderTo(Table, to);
-        ProduceOutcome again = await cluster.Produce(Table, last);
+        cluster.MoveLeaderTo(Table, to);
+        ProduceOutcome again = cluster.Produce(Table, last);
         Assert.True(again.Error is null && again.IsDuplicate, again.Error?.ToString());
         Assert.Equal(at, again.BaseOffset);
-        due = Merge(due, await Fill(b => ProduceOk(cluster, b), batches: 120, keys: 6));
-        end = LogOf(cluster.Brokers[await cluster.WaitForLeader(Table)]!).Bounds.End;
-        await cluster.Until(() => cluster.Brokers.All(b => LogOf(b!).Compactions > 0 && LogOf(b!).Bounds.HighWatermark == end));
+        due = Merge(due, await Fill(b => Task.FromResult(ProduceOk(cluster, b)), batches: 120, keys: 6));
+        end = LogOf(cluster.Brokers[cluster.WaitForLeader(Table)]!).Bounds.End;
+        cluster.Until(() => cluster.Brokers.All(b => LogOf(b!).Compactions > 0 && LogOf(b!).Bounds.HighWatermark == end));
         Assert.All(cluster.Brokers, b => Assert.Equal(due, FoldOf(LogOf(b!))));
     }
 
-    private static async Task<Offset> ProduceOk(ThreeNodes cluster, byte[] batch)
+    private static Offset ProduceOk(SimThreeNodes cluster, byte[] batch)
     {
-        ProduceOutcome outcome = await cluster.Produce(Table, batch);
+        ProduceOutcome outcome = cluster.Produce(Table, batch);
         Assert.Null(outcome.Error);
         return outcome.BaseOffset;
     }

@@ -10,40 +10,35 @@ public sealed class CoordinatorRuntimeTests
     private static readonly TopicPartition Partition = new(CounterCoordinator.Kind.Topic, CoordinatorKeys.PartitionOf(Id, 2));
 
     [Fact]
-    public async Task ASecondCoordinatorCommitsRedirectsAndSurvivesAFailover()
+    public void ASecondCoordinatorCommitsRedirectsAndSurvivesAFailover()
     {
-        await using var cluster = new ThreeNodes { OnCreated = CounterCoordinator.AddTo };
-        await cluster.OpenAll();
-        await cluster.Create(Partition.Topic, 2, ("cleanup.policy", "compact"));
-        await cluster.Until(() => cluster.Brokers.All(b => b!.Topics.Find(Partition.Topic) is not null && b.NotReady is null));
-        Assert.Equal(1, await Increment(cluster));
+        using var cluster = new SimThreeNodes { OnCreated = CounterCoordinator.AddTo };
+        cluster.OpenAll();
+        cluster.Create(Partition.Topic, 2, ("cleanup.policy", "compact"));
+        cluster.Until(() => cluster.Brokers.All(b => b!.Topics.Find(Partition.Topic) is not null && b.NotReady is null));
+        Assert.Equal(1, Increment(cluster));
 
-        int leader = await cluster.WaitForLeader(Partition);
-        Result<long>[] many = await Task.WhenAll(
-            Enumerable.Range(0, 20).Select(_ => CounterCoordinator.Increment(cluster.Brokers[leader]!, Id)));
+        int leader = cluster.WaitForLeader(Partition);
+        Result<long>[] many = cluster.Call(
+            leader, b => Task.WhenAll(Enumerable.Range(0, 20).Select(_ => CounterCoordinator.Increment(b, Id))));
         Assert.Equal(Enumerable.Range(2, 20).Select(n => (long)n), many.Select(r => r.Value).Order());
 
-        BrokerError redirect = (await CounterCoordinator.Increment(cluster.Brokers[(leader + 1) % 3]!, Id)).Error!;
+        BrokerError redirect = cluster.Call((leader + 1) % 3, b => CounterCoordinator.Increment(b, Id)).Error!;
         Assert.Equal((ErrorCode.NotCoordinator, Id), (redirect.Code, redirect.Metadata["counter"]));
 
-        await cluster.Kill(leader);
-        Assert.Equal(22, await Increment(cluster));
+        cluster.Kill(leader);
+        Assert.Equal(22, Increment(cluster));
     }
 
     /// <summary>Tries the leader until its coordinator has loaded. A rejected request changes nothing.</summary>
-    private static async Task<long> Increment(ThreeNodes cluster)
+    private static long Increment(SimThreeNodes cluster)
     {
-        long? value = null;
-        await cluster.Until(async () =>
+        Result<long> result = default;
+        cluster.Until(() =>
         {
-            if (cluster.LeaderOf(Partition) is >= 0 and var leader
-                && await CounterCoordinator.Increment(cluster.Brokers[leader]!, Id) is { IsOk: true } result)
-            {
-                value = result.Value;
-            }
-
-            return value is not null;
+            result = cluster.Call(cluster.WaitForLeader(Partition), b => CounterCoordinator.Increment(b, Id));
+            return result.IsOk;
         });
-        return value!.Value;
+        return result.Value;
     }
 }

@@ -155,14 +155,13 @@ internal static class GroupTester
     /// Creates the offsets topic and waits until the group's preferred coordinator serves. Any other coordinator would transfer its
     /// leadership in the middle of the test.
     /// </summary>
-    public static async Task Coordinate(this ThreeNodes cluster, string group, TopicPartition place, int viaNode)
+    public static void Coordinate(this SimThreeNodes cluster, string group, TopicPartition place, int viaNode)
     {
-        CancellationToken cancellation = TestContext.Current.CancellationToken;
-        await cluster.Until(async () => (await cluster.Brokers[viaNode]!.Groups.FindCoordinator(group, cancellation)).IsOk);
-        await cluster.Until(() => cluster.Brokers.All(b => b!.Topics.Find(OffsetsTopic.Name) is not null));
-        await cluster.Until(() => cluster.IsLedAsPreferred(place));
-        await cluster.Until(async () =>
-            (await cluster.Brokers[await cluster.WaitForLeader(place)]!.Groups.FetchCommitted(group, null, cancellation)).IsOk);
+        cluster.Until(() => cluster.Call(viaNode, b => b.Groups.FindCoordinator(group, CancellationToken.None)).IsOk);
+        cluster.Until(() => cluster.Brokers.All(b => b!.Topics.Find(OffsetsTopic.Name) is not null));
+        cluster.WaitForPreferredLeader(place);
+        cluster.Until(
+            () => cluster.Call(cluster.WaitForLeader(place), b => b.Groups.FetchCommitted(group, null, CancellationToken.None)).IsOk);
     }
 
     public static byte[] Records(int count)

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using LogBroker.Protocol;
 using LogBroker.Storage;
+using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
@@ -12,34 +13,33 @@ public sealed class ThreeNodesGroupTests
     private static readonly TopicPartition Place = new(OffsetsTopic.Name, CoordinatorKeys.PartitionOf(Group, 3));
 
     [Fact]
-    public async Task EveryNodeNamesTheSameCoordinatorAndOthersRefuse()
+    public void EveryNodeNamesTheSameCoordinatorAndOthersRefuse()
     {
-        await using ThreeNodes cluster = await Start();
-        int at = await cluster.WaitForLeader(Place);
+        using SimThreeNodes cluster = Start();
+        int at = cluster.WaitForLeader(Place);
         var expected = new NodeId(at + 1);
-        await cluster.Until(() => cluster.Brokers.All(broker => broker!.Find(Place).Leader == expected));
-        foreach (Broker? broker in cluster.Brokers)
+        cluster.Until(() => cluster.Brokers.All(broker => broker!.Find(Place).Leader == expected));
+        for (int node = 0; node < 3; node++)
         {
-            Result<CoordinatorLocation> place = await broker!.Groups.FindCoordinator(Group, TestContext.Current.CancellationToken);
-            Assert.Equal((expected, $"127.0.0.1:{8001 + at}"), (place.Value.Node, place.Value.Address));
+            Result<CoordinatorLocation> place = cluster.Call(node, b => b.Groups.FindCoordinator(Group, CancellationToken.None));
+            Assert.Equal((expected, SimThreeNodes.ClientAddressOf(at)), (place.Value.Node, place.Value.Address));
         }
 
-        BrokerError? refused = await cluster.Brokers[(at + 1) % 3]!.Groups.Commit(Group, "t", 0, 0);
+        BrokerError? refused = cluster.Call((at + 1) % 3, b => b.Groups.Commit(Group, "t", 0, 0));
         Assert.Equal(ErrorCode.NotCoordinator, refused?.Code);
         Assert.Equal(expected.ToString(), refused!.Metadata["coordinatorNodeId"]);
-        Assert.Equal($"127.0.0.1:{8001 + at}", refused.Metadata["coordinatorAddress"]);
+        Assert.Equal(SimThreeNodes.ClientAddressOf(at), refused.Metadata["coordinatorAddress"]);
     }
 
     [Fact]
     [Guarantee("A group has one owner for each partition")]
-    public async Task FailoverKeepsEveryAcknowledgedCommitAndTheAssignments()
+    public void FailoverKeepsEveryAcknowledgedCommitAndTheAssignments()
     {
-        await using ThreeNodes cluster = await Start();
-        int first = await cluster.WaitForLeader(Place);
-        IGroups groups = cluster.Brokers[first]!.Groups;
-        TestMember a = new TestMember(groups, Group, "a").Join("t");
-        TestMember b = new TestMember(groups, Group, "b").Join("t");
-        await Settled(cluster, a, b);
+        using SimThreeNodes cluster = Start();
+        int first = cluster.WaitForLeader(Place);
+        TestMember a = cluster.Run(first, broker => new TestMember(broker.Groups, Group, "a").Join("t"));
+        TestMember b = cluster.Run(first, broker => new TestMember(broker.Groups, Group, "b").Join("t"));
+        Settled(cluster, first, a, b);
         (string heldByA, string heldByB) = (a.Inbox.Holds, b.Inbox.Holds);
         (int epochA, int epochB) = (a.Epoch, b.Epoch);
         var acknowledged = new Dictionary<int, long>();
@@ -49,60 +49,59 @@ public sealed class ThreeNodesGroupTests
             {
                 for (long offset = 1; offset <= 5; offset++)
                 {
-                    Assert.Null((await member.Commit("t", partition, offset)).Value[0]);
+                    Assert.Null(cluster.Call(first, _ => member.Commit("t", partition, offset)).Value[0]);
                     acknowledged[partition] = offset;
                 }
             }
         }
 
-        await cluster.Kill(first);
-        await cluster.Until(() => cluster.LeaderOf(Place) is var l && l >= 0 && l != first);
-        await Resumed(cluster, a);
-        await Resumed(cluster, b);
-        IGroups next = cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups;
+        cluster.Kill(first);
+        cluster.Until(() => cluster.LeaderOf(Place) is var l && l >= 0 && l != first);
+        Resumed(cluster, a);
+        Resumed(cluster, b);
+        int next = cluster.WaitForLeader(Place);
         Assert.Equal((heldByA, heldByB), (a.Inbox.Holds, b.Inbox.Holds));
         Assert.Equal((epochA, epochB), (a.Epoch, b.Epoch));
         foreach ((int partition, long offset) in acknowledged)
         {
-            Assert.Equal(offset, await next.Committed(Group, "t", partition));
+            Assert.Equal(offset, cluster.Call(next, broker => broker.Groups.Committed(Group, "t", partition)));
         }
 
         int mine = a.Inbox.Last!.Topics[0].Partitions[0];
         int other = b.Inbox.Last!.Topics[0].Partitions[0];
-        Assert.Equal(ErrorCode.StaleMemberEpoch, (await a.Commit("t", other, 6, epoch: epochA - 1)).Error?.Code);
-        Assert.Equal(5, await next.Committed(Group, "t", other));
-        Assert.Null((await a.Commit("t", mine, 6)).Value[0]);
+        Assert.Equal(ErrorCode.StaleMemberEpoch, cluster.Call(next, _ => a.Commit("t", other, 6, epoch: epochA - 1)).Error?.Code);
+        Assert.Equal(5, cluster.Call(next, broker => broker.Groups.Committed(Group, "t", other)));
+        Assert.Null(cluster.Call(next, _ => a.Commit("t", mine, 6)).Value[0]);
     }
 
     [Fact]
     [Guarantee("A group has one owner for each partition")]
-    public async Task CommitWithoutAMajorityIsNotAcknowledged()
+    public void CommitWithoutAMajorityIsNotAcknowledged()
     {
-        await using ThreeNodes cluster = await Start();
-        int at = await cluster.WaitForLeader(Place);
-        IGroups groups = cluster.Brokers[at]!.Groups;
-        await groups.CommitOk(Group, "t", 0, 1);
+        using SimThreeNodes cluster = Start();
+        int at = cluster.WaitForLeader(Place);
+        cluster.Call(at, b => b.Groups.CommitOk(Group, "t", 0, 1));
         int[] others = [.. Enumerable.Range(0, 3).Where(n => n != at)];
-        await cluster.Kill(others[0]);
-        await cluster.Kill(others[1]);
-        BrokerError? error = await groups.Commit(Group, "t", 0, 2);
+        cluster.Kill(others[0]);
+        cluster.Kill(others[1]);
+        BrokerError? error = cluster.Call(at, b => b.Groups.Commit(Group, "t", 0, 2));
         Assert.True(
             error?.Code is ErrorCode.OutcomeUnknown or ErrorCode.NotCoordinator or ErrorCode.CoordinatorLoading, error?.ToString());
     }
 
     [Fact]
     [Guarantee("A stop is clean")]
-    public async Task ACoordinatorThatTransfersLeadershipRedirectsItsMembers()
+    public void ACoordinatorThatTransfersLeadershipRedirectsItsMembers()
     {
-        await using ThreeNodes cluster = await Start();
-        int first = await cluster.WaitForLeader(Place);
-        TestMember a = new TestMember(cluster.Brokers[first]!.Groups, Group, "a").Join("t");
-        await cluster.Until(() => a.Inbox.Last is not null);
+        using SimThreeNodes cluster = Start();
+        int first = cluster.WaitForLeader(Place);
+        TestMember a = cluster.Run(first, broker => new TestMember(broker.Groups, Group, "a").Join("t"));
+        cluster.Until(() => a.Inbox.Last is not null);
         string held = a.Inbox.Holds;
-        await cluster.MoveLeaderTo(Place, new NodeId(((first + 1) % 3) + 1));
-        await cluster.Until(() => a.Inbox.HasEnded);
+        cluster.MoveLeaderTo(Place, new NodeId(((first + 1) % 3) + 1));
+        cluster.Until(() => a.Inbox.HasEnded);
         Assert.True(a.Inbox.Error?.Code is ErrorCode.NotCoordinator or ErrorCode.CoordinatorLoading, a.Inbox.Error?.ToString());
-        await Resumed(cluster, a);
+        Resumed(cluster, a);
         Assert.Equal(held, a.Inbox.Holds);
     }
 
@@ -111,45 +110,52 @@ public sealed class ThreeNodesGroupTests
     /// happened twice, it could miss a deletion permanently.
     /// </summary>
     [Fact]
-    public async Task TheCheckpointTimeAdvancesOnlyWhenTheReplicaIsKnownToBeCaughtUp()
+    public void TheCheckpointTimeAdvancesOnlyWhenTheReplicaIsKnownToBeCaughtUp()
     {
-        var time = new LaterTime();
-        await using ThreeNodes cluster = await Start(time);
-        int away = (await cluster.WaitForLeader(Place) + 1) % 3;
+        using SimThreeNodes cluster = Start();
+        int away = (cluster.WaitForLeader(Place) + 1) % 3;
         PartitionId id = cluster.Brokers[away]!.Hosted.Find(OffsetsTopic.Name)!.Partitions[Place.Partition].Replica!.Id;
-        long AsOfMs() => cluster.StateOf(away).Get(StateKey.Of(id, StateKind.CoordinatorCheckpoint)) is { } mark
+        long AsOfMs() => cluster.Nodes[away].Store.Get(StateKey.Of(id, StateKind.CoordinatorCheckpoint)) is { } mark
             ? BinaryPrimitives.ReadInt64BigEndian(mark.AsSpan(8))
             : 0;
-        await CommitSomewhere(cluster, 1);
-        await cluster.Until(() => AsOfMs() > 0);
+        CommitSomewhere(cluster, 1);
+        cluster.Until(() => AsOfMs() > 0);
         for (int at = 0; at < 3; at++)
         {
-            await cluster.Stop(at);
+            cluster.Stop(at);
         }
 
-        time.Later = TimeSpan.FromHours(5);
-        await cluster.Open(away);
-        var maintained = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await cluster.Until(() => cluster.Brokers[away]!.Coordinators.Count() == 3);
+        var later = TimeSpan.FromHours(5);
+        foreach (SimNode node in cluster.Nodes)
+        {
+            node.WallOffsetTicks = later.Ticks;
+        }
+
+        cluster.Open(away);
+        cluster.Until(() => cluster.Brokers[away]!.Coordinators.Count() == 3);
         GroupCoordinator coordinator = cluster.Brokers[away]!.Coordinators.ElementAt(Place.Partition);
-        coordinator.Runtime.Post(coordinator.Runtime.Refresh);
-        coordinator.Runtime.Post(coordinator.Runtime.Refresh);
-        coordinator.Runtime.Post(maintained.SetResult);
-        await maintained.Task.WaitAsync(TestContext.Current.CancellationToken);
-        long fourHoursAgoMs = time.GetUtcNow().AddHours(-4).ToUnixTimeMilliseconds();
+        bool isMaintained = false;
+        cluster.Run(away, _ =>
+        {
+            coordinator.Runtime.Post(coordinator.Runtime.Refresh);
+            coordinator.Runtime.Post(coordinator.Runtime.Refresh);
+            coordinator.Runtime.Post(() => isMaintained = true);
+        });
+        cluster.Until(() => isMaintained);
+        long fourHoursAgoMs = (SimTime.Begin + cluster.Elapsed + later).AddHours(-4).ToUnixTimeMilliseconds();
         Assert.True(AsOfMs() < fourHoursAgoMs, "it does not know what was committed meanwhile");
-        await cluster.Open((away + 1) % 3);
-        await cluster.Open((away + 2) % 3);
-        await CommitSomewhere(cluster, 2);
-        await cluster.Until(() => AsOfMs() > fourHoursAgoMs);
+        cluster.Open((away + 1) % 3);
+        cluster.Open((away + 2) % 3);
+        CommitSomewhere(cluster, 2);
+        cluster.Until(() => AsOfMs() > fourHoursAgoMs);
     }
 
-    private static async Task CommitSomewhere(ThreeNodes cluster, long offset)
+    private static void CommitSomewhere(SimThreeNodes cluster, long offset)
     {
         BrokerError? error = null;
-        await cluster.Until(async () =>
+        cluster.Until(() =>
         {
-            error = await cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups.Commit(Group, "t", 0, offset);
+            error = cluster.Call(cluster.WaitForLeader(Place), b => b.Groups.Commit(Group, "t", 0, offset));
             return error is null || !IsTransient(error);
         });
         Assert.Null(error);
@@ -159,49 +165,40 @@ public sealed class ThreeNodesGroupTests
     private static bool IsTransient(BrokerError error) =>
         error.Code is ErrorCode.NotCoordinator or ErrorCode.CoordinatorLoading or ErrorCode.OutcomeUnknown or ErrorCode.NotLeader;
 
-    /// <summary>A wall clock that is ahead.</summary>
-    private sealed class LaterTime : TimeProvider
+    private static SimThreeNodes Start()
     {
-        public TimeSpan Later { get; set; }
-
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Later;
-    }
-
-    private static async Task<ThreeNodes> Start(TimeProvider? time = null)
-    {
-        ThreeNodes cluster = await ThreeNodes.Start(time: time);
-        await cluster.Create("t", 4);
+        SimThreeNodes cluster = SimThreeNodes.Start();
+        cluster.Create("t", 4);
         for (int p = 0; p < 4; p++)
         {
-            Assert.Null((await cluster.Produce(new TopicPartition("t", p), GroupTester.Records(10))).Error);
+            Assert.Null(cluster.Produce(new TopicPartition("t", p), GroupTester.Records(10)).Error);
         }
 
-        await cluster.Until(() => cluster.Brokers.All(b => b!.Topics.Find("t") is not null));
         int viaNode =
-            (await cluster.WaitForLeader(new TopicPartition(MetadataPartition.TopicName, 0)) + 1) % 3; // this node must call the controller
-        await cluster.Coordinate(Group, Place, viaNode);
+            (cluster.WaitForLeader(new TopicPartition(MetadataPartition.TopicName, 0)) + 1) % 3; // this node must call the controller
+        cluster.Coordinate(Group, Place, viaNode);
         return cluster;
     }
 
-    private static Task Settled(ThreeNodes cluster, params TestMember[] members) => cluster.Until(() =>
+    private static void Settled(SimThreeNodes cluster, int coordinator, params TestMember[] members) => cluster.Until(() =>
     {
         foreach (TestMember member in members.Where(m => m.Inbox.Last is not null))
         {
-            member.Acknowledge();
+            cluster.Run(coordinator, _ => member.Acknowledge());
         }
 
         return members.All(m => m.Inbox.Last is not null && m.Inbox.Holds.Split(' ').Length == 4 / members.Length);
     });
 
     /// <summary>Reopens the stream until the coordinator accepts it.</summary>
-    private static async Task Resumed(ThreeNodes cluster, TestMember member)
+    private static void Resumed(SimThreeNodes cluster, TestMember member)
     {
         MemberMessage.Assigned? before = member.Inbox.Last;
-        await cluster.Until(async () =>
+        cluster.Until(() =>
         {
             member.Inbox.Recall(before);
-            member.Resume(cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups, "t");
-            await cluster.Until(() => member.Inbox.HasEnded || member.Inbox.Last is not null);
+            cluster.Run(cluster.WaitForLeader(Place), b => member.Resume(b.Groups, "t"));
+            cluster.Until(() => member.Inbox.HasEnded || member.Inbox.Last is not null);
             return !(member.Inbox.HasEnded && member.Inbox.Error is { } error && IsTransient(error));
         });
         Assert.False(member.Inbox.HasEnded, member.Inbox.Error?.ToString());

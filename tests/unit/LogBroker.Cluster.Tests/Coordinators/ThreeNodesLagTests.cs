@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
@@ -14,89 +13,87 @@ public sealed class ThreeNodesLagTests
     [HeavyTheory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task TheLagOfRemotePartitionsIsRequestedFromTheirLeadersAndIsNotZeroMeanwhile(int replicas)
+    public void TheLagOfRemotePartitionsIsRequestedFromTheirLeadersAndIsNotZeroMeanwhile(int replicas)
     {
-        var time = Stopwatch.StartNew();
-        await using ThreeNodes cluster = await Start(replicas);
-        Broker coordinator = cluster.Brokers[await cluster.WaitForLeader(Place)]!;
-        int[] elsewhere =
-            [.. Enumerable.Range(0, 3).Where(p => cluster.Brokers[cluster.LeaderOf(new TopicPartition("t", p))] != coordinator)];
+        using SimThreeNodes cluster = Start(replicas);
+        int coordinator = cluster.WaitForLeader(Place);
+        int[] elsewhere = [.. Enumerable.Range(0, 3).Where(p => cluster.LeaderOf(new TopicPartition("t", p)) != coordinator)];
         Assert.NotEmpty(elsewhere);
         foreach (int partition in elsewhere)
         {
-            await coordinator.Groups.CommitOk(Group, "t", partition, 4);
+            cluster.Call(coordinator, b => b.Groups.CommitOk(Group, "t", partition, 4));
         }
 
         long expected = 6 * elsewhere.Length;
         var seen = new HashSet<long?>();
-        await cluster.Until(() =>
+        cluster.Until(() =>
         {
-            seen.Add(coordinator.Measure(Lag, Group));
-            seen.Add(coordinator.Measure(Lag + "_max", Group));
+            seen.Add(Measure(cluster, coordinator, Lag));
+            seen.Add(Measure(cluster, coordinator, Lag + "_max"));
             return seen.Contains(expected);
         });
         Assert.DoesNotContain(0, seen);
-        await cluster.Until(() => coordinator.Measure(Lag + "_max", Group) == 6);
-        Assert.Equal(0, coordinator.Measure("logbroker_consumer_group_held_back", Group));
+        cluster.Until(() => Measure(cluster, coordinator, Lag + "_max") == 6);
+        Assert.Equal(0, Measure(cluster, coordinator, "logbroker_consumer_group_held_back"));
 
         // The age counts from the append. The records' own timestamps are in 1970.
-        Assert.InRange(coordinator.Measure(Lag + "_seconds", Group) ?? -1, 0, (long)time.Elapsed.TotalSeconds + 1);
+        Assert.InRange(Measure(cluster, coordinator, Lag + "_seconds") ?? -1, 0, (long)cluster.Elapsed.TotalSeconds + 1);
 
         foreach (int partition in elsewhere)
         {
-            await coordinator.Groups.CommitOk(Group, "t", partition, 10);
+            cluster.Call(coordinator, b => b.Groups.CommitOk(Group, "t", partition, 10));
         }
 
-        await cluster.Until(() => coordinator.Measure(Lag, Group) == 0 && coordinator.Measure(Lag + "_seconds", Group) == 0);
+        cluster.Until(() => Measure(cluster, coordinator, Lag) == 0 && Measure(cluster, coordinator, Lag + "_seconds") == 0);
     }
 
     /// <summary>The record of the last report kept ageing after its commit, so every busy group lagged by the scrape interval.</summary>
     [HeavyFact]
-    public async Task TheTimeBetweenTwoScrapesIsNoLagOfAGroupThatHasCommitted()
+    public void TheTimeBetweenTwoScrapesIsNoLagOfAGroupThatHasCommitted()
     {
-        var time = Stopwatch.StartNew();
-        await using ThreeNodes cluster = await Start(3);
-        Broker coordinator = cluster.Brokers[await cluster.WaitForLeader(Place)]!;
-        int elsewhere = Enumerable.Range(0, 3).First(p => cluster.Brokers[cluster.LeaderOf(new TopicPartition("t", p))] != coordinator);
-        await coordinator.Groups.CommitOk(Group, "t", elsewhere, 4);
-        await cluster.Until(() => coordinator.Measure(Lag, Group) == 6);
-        await coordinator.Groups.CommitOk(Group, "t", elsewhere, 10);
-        TimeSpan committed = time.Elapsed;
+        using SimThreeNodes cluster = Start(3);
+        int coordinator = cluster.WaitForLeader(Place);
+        int elsewhere = Enumerable.Range(0, 3).First(p => cluster.LeaderOf(new TopicPartition("t", p)) != coordinator);
+        cluster.Call(coordinator, b => b.Groups.CommitOk(Group, "t", elsewhere, 4));
+        cluster.Until(() => Measure(cluster, coordinator, Lag) == 6);
+        cluster.Call(coordinator, b => b.Groups.CommitOk(Group, "t", elsewhere, 10));
+        TimeSpan committed = cluster.Elapsed;
 
-        await cluster.Until(() => time.Elapsed > (2 * committed) + TimeSpan.FromSeconds(3)); // the time without a scrape
+        cluster.RunFor(committed + TimeSpan.FromSeconds(3)); // the time without a scrape
 
-        Assert.InRange(coordinator.Measure(Lag + "_seconds", Group) ?? -1, 0, (long)committed.TotalSeconds + 1);
+        Assert.InRange(Measure(cluster, coordinator, Lag + "_seconds") ?? -1, 0, (long)committed.TotalSeconds + 1);
     }
 
     /// <summary>Regression: a replica that was catching up reported its own end offset, so the group seemed to have no lag.</summary>
     [Fact]
-    public async Task OnlyTheLeaderReportsTheEndOffsetForGroupLag()
+    public void OnlyTheLeaderReportsTheEndOffsetForGroupLag()
     {
-        await using ThreeNodes cluster = await Start(3);
-        Broker coordinator = cluster.Brokers[await cluster.WaitForLeader(Place)]!;
+        using SimThreeNodes cluster = Start(3);
+        int coordinator = cluster.WaitForLeader(Place);
         for (int partition = 0; partition < 3; partition++)
         {
-            await coordinator.Groups.CommitOk(Group, "t", partition, 4);
+            cluster.Call(coordinator, b => b.Groups.CommitOk(Group, "t", partition, 4));
         }
 
-        Result<DescribedGroup> described = await coordinator.Groups.Describe(Group, TestContext.Current.CancellationToken);
+        Result<DescribedGroup> described = cluster.Call(coordinator, b => b.Groups.Describe(Group, CancellationToken.None));
         Assert.Equal(
-            Enumerable.Range(0, 3).Select(p => cluster.Brokers[cluster.LeaderOf(new TopicPartition("t", p))] == coordinator ? 10L : -1),
+            Enumerable.Range(0, 3).Select(p => cluster.LeaderOf(new TopicPartition("t", p)) == coordinator ? 10L : -1),
             described.Value.Partitions.Select(p => p.HighWatermark));
     }
 
+    private static long? Measure(SimThreeNodes cluster, int at, string metric) => cluster.Run(at, b => b.Measure(metric, Group));
+
     /// <summary>Each node leads one partition of a topic with ten records in each.</summary>
-    private static async Task<ThreeNodes> Start(int replicas)
+    private static SimThreeNodes Start(int replicas)
     {
-        ThreeNodes cluster = await ThreeNodes.Start();
-        await cluster.Create("t", 3, replicas);
-        await cluster.Until(() => cluster.Brokers.All(b => b!.Topics.Find("t") is not null));
+        SimThreeNodes cluster = SimThreeNodes.Start();
+        cluster.Create("t", 3, replicas);
         for (int p = 0; p < 3; p++)
         {
-            Assert.Null((await cluster.Produce(new TopicPartition("t", p), GroupTester.Records(10))).Error);
+            Assert.Null(cluster.Produce(new TopicPartition("t", p), GroupTester.Records(10)).Error);
         }
 
-        await cluster.Coordinate(Group, Place, viaNode: 0);
+        cluster.Coordinate(Group, Place, viaNode: 0);
         return cluster;
     }
 }

@@ -21,80 +21,81 @@ public sealed class FeatureTests
     }
 
     [Fact]
-    public async Task FeaturesAreEnabledWhenTheLastNodeIsUpgradedAndDisabledOnADowngrade()
+    public void FeaturesAreEnabledWhenTheLastNodeIsUpgradedAndDisabledOnADowngrade()
     {
-        await using var cluster = new ThreeNodes();
-        Array.Fill(cluster.Reads, NextVersion.Features, 0, 2);
-        await cluster.OpenAll();
-        BrokerError? refusal = await cluster.Brokers[0]!.Features.Use(New, CancellationToken.None);
+        using var cluster = new SimThreeNodes();
+        cluster.Nodes[0].Reads = NextVersion.Features;
+        cluster.Nodes[1].Reads = NextVersion.Features;
+        cluster.OpenAll();
+        BrokerError? refusal = cluster.Call(0, b => b.Features.Use(New, CancellationToken.None));
         Assert.Equal(ErrorCode.UnsupportedVersion, refusal!.Code);
         Assert.Contains("node 3", refusal.Message, StringComparison.Ordinal);
 
-        await cluster.Replace(2, NextVersion.Features);
-        await cluster.Until(() => cluster.Brokers.All(b => b!.Features.Supports(New)));
-        await cluster.Replace(2, ClusterFeature.All);
-        await cluster.Until(() => cluster.Brokers.All(b => !b!.Features.Supports(New)));
-        await cluster.Replace(2, NextVersion.Features);
-        await cluster.Until(() => cluster.Brokers.All(b => b!.Features.Supports(New)));
+        cluster.Replace(2, NextVersion.Features);
+        cluster.Until(() => cluster.Brokers.All(b => b!.Features.Supports(New)));
+        cluster.Replace(2, ClusterFeature.All);
+        cluster.Until(() => cluster.Brokers.All(b => !b!.Features.Supports(New)));
+        cluster.Replace(2, NextVersion.Features);
+        cluster.Until(() => cluster.Brokers.All(b => b!.Features.Supports(New)));
     }
 
     [Fact]
-    public async Task TheFeaturesOfAStoppedNodeAreStillKnownAfterTheOthersRestart()
+    public void TheFeaturesOfAStoppedNodeAreStillKnownAfterTheOthersRestart()
     {
-        await using ThreeNodes cluster = await StartNextVersion();
-        await cluster.Stop(2);
-        await cluster.Kill(0);
-        await cluster.Open(0);
-        await cluster.Kill(1);
-        await cluster.Open(1);
-        await cluster.Until(() => cluster.Brokers.All(b => b is null || b.Features.Supports(New)));
-        Assert.Null(await cluster.Use(0, New));
-        Assert.Null(await cluster.Use(1, New));
+        using SimThreeNodes cluster = StartNextVersion();
+        cluster.Stop(2);
+        cluster.Kill(0);
+        cluster.Open(0);
+        cluster.Kill(1);
+        cluster.Open(1);
+        cluster.Until(() => cluster.Brokers.All(b => b is null || b.Features.Supports(New)));
+        Assert.Null(cluster.Use(0, New));
+        Assert.Null(cluster.Use(1, New));
     }
 
     [Fact]
-    public async Task OnceAFeatureIsInUseANodeWithoutItIsRefusedByName()
+    public void OnceAFeatureIsInUseANodeWithoutItIsRefusedByName()
     {
-        await using ThreeNodes cluster = await StartNextVersion();
-        Assert.Null(await cluster.Use(0, New));
-        await cluster.Until(() => cluster.Brokers.All(b => b!.Features.InUse.Contains(New)));
-        await cluster.Stop(2);
-        cluster.Reads[2] = ClusterFeature.All;
-        Result<Broker> opened = await cluster.TryOpen(2);
-        Assert.Equal(ErrorCode.UnsupportedVersion, opened.Error?.Code);
-        Assert.Contains(New.Name, opened.Error!.Message, StringComparison.Ordinal);
+        using SimThreeNodes cluster = StartNextVersion();
+        Assert.Null(cluster.Use(0, New));
+        cluster.Until(() => cluster.Brokers.All(b => b!.Features.InUse.Contains(New)));
+        cluster.Stop(2);
+        cluster.Nodes[2].Reads = ClusterFeature.All;
+        BrokerError? refusal = cluster.TryOpen(2);
+        Assert.Equal(ErrorCode.UnsupportedVersion, refusal?.Code);
+        Assert.Contains(New.Name, refusal!.Message, StringComparison.Ordinal);
 
-        cluster.Reads[2] = NextVersion.Features;
-        await cluster.Open(2);
-        Assert.Null(await cluster.Use(2, New));
+        cluster.Nodes[2].Reads = NextVersion.Features;
+        cluster.Open(2);
+        Assert.Null(cluster.Use(2, New));
     }
 
     /// <summary>A node of 0.6.0 waits for the mark before its first lz4 batch, for example.</summary>
     [Fact]
-    public async Task TheControllerMarksEveryFeatureOfTheBaselineOnRequest()
+    public void TheControllerMarksEveryFeatureOfTheBaselineOnRequest()
     {
-        await using ThreeNodes cluster = await ThreeNodes.Start();
+        using var cluster = SimThreeNodes.Start();
         int follower = Array.FindIndex(cluster.Brokers, b => b!.Controller != b.NodeId);
         foreach (ClusterFeature feature in ClusterFeature.Baseline)
         {
-            Assert.Null(await cluster.Use(follower, feature));
+            Assert.Null(cluster.Use(follower, feature));
         }
 
         Assert.Equal(24, cluster.Brokers[follower]!.Features.InUse.Count);
     }
 
     [Fact]
-    public async Task EveryNodeKnowsTheKafkaAddressesOfTheReachableNodes()
+    public void EveryNodeKnowsTheKafkaAddressesOfTheReachableNodes()
     {
-        await using ThreeNodes cluster = await ThreeNodes.Start();
-        await cluster.Until(() => cluster.Brokers.All(b => Addresses(b!) == "127.0.0.1:9001 127.0.0.1:9002 127.0.0.1:9003"));
-        Volatile.Write(ref cluster.KafkaAddresses[1], "localhost:9102");
-        await cluster.Until(() => cluster.Brokers.All(b => Addresses(b!) == "127.0.0.1:9001 localhost:9102 127.0.0.1:9003"));
-        await cluster.Stop(2);
-        await cluster.Until(() => cluster.Brokers.All(b => b is null || Addresses(b) == "127.0.0.1:9001 localhost:9102"));
-        await cluster.Kill(0);
-        await cluster.Open(0);
-        await cluster.Until(() => Addresses(cluster.Brokers[0]!) == "127.0.0.1:9001 localhost:9102");
+        using var cluster = SimThreeNodes.Start();
+        cluster.Until(() => cluster.Brokers.All(b => Addresses(b!) == "127.0.0.1:9001 127.0.0.1:9002 127.0.0.1:9003"));
+        cluster.KafkaAddresses[1] = "localhost:9102";
+        cluster.Until(() => cluster.Brokers.All(b => Addresses(b!) == "127.0.0.1:9001 localhost:9102 127.0.0.1:9003"));
+        cluster.Stop(2);
+        cluster.Until(() => cluster.Brokers.All(b => b is null || Addresses(b) == "127.0.0.1:9001 localhost:9102"));
+        cluster.Kill(0);
+        cluster.Open(0);
+        cluster.Until(() => Addresses(cluster.Brokers[0]!) == "127.0.0.1:9001 localhost:9102");
     }
 
     [Theory]
@@ -109,11 +110,15 @@ public sealed class FeatureTests
         Assert.Equal((version, kafka, readsCodecs), (record.Version, record.KafkaAddress, record.Supports(new("codecs"))));
     }
 
-    private static async Task<ThreeNodes> StartNextVersion()
+    private static SimThreeNodes StartNextVersion()
     {
-        var cluster = new ThreeNodes();
-        Array.Fill(cluster.Reads, NextVersion.Features);
-        await cluster.OpenAll();
+        var cluster = new SimThreeNodes();
+        foreach (SimNode node in cluster.Nodes)
+        {
+            node.Reads = NextVersion.Features;
+        }
+
+        cluster.OpenAll();
         return cluster;
     }
 

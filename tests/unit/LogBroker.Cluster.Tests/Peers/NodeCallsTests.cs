@@ -2,7 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Calls between the listeners of different nodes, and each node's knowledge of remote partitions.</summary>
+/// <summary>
+/// Calls between the listeners of different nodes, and each node's knowledge of remote partitions. The calls need real threads, because
+/// a node handles them concurrently on the thread pool.
+/// </summary>
 public sealed class NodeCallsTests
 {
     private static readonly NodeId Second = new(2);
@@ -30,16 +33,16 @@ public sealed class NodeCallsTests
     }
 
     [Fact]
-    public async Task Every_node_knows_the_leader_its_epoch_and_the_in_sync_replicas()
+    public void Every_node_knows_the_leader_its_epoch_and_the_in_sync_replicas()
     {
-        await using ThreeNodes cluster = await ThreeNodes.Start();
-        await cluster.Create("orders", 1);
-        await cluster.Until(() => PlacesOf(cluster) is [{ InSync.Count: 3 }]);
+        using var cluster = SimThreeNodes.Start();
+        cluster.Create("orders", 1);
+        cluster.Until(() => PlacesOf(cluster) is [{ InSync.Count: 3 }]);
         PartitionLocation before = PlacesOf(cluster)[0];
         Assert.NotEqual(Epoch.None, before.LeaderEpoch);
 
-        await cluster.Kill(before.Leader.Value - 1);
-        await cluster.Until(() => PlacesOf(cluster) is [{ Leader.Value: > 0, InSync.Count: 2 }]);
+        cluster.Kill(before.Leader.Value - 1);
+        cluster.Until(() => PlacesOf(cluster) is [{ Leader.Value: > 0, InSync.Count: 2 }]);
         PartitionLocation after = PlacesOf(cluster)[0];
         Assert.True(after.LeaderEpoch > before.LeaderEpoch);
         Assert.DoesNotContain(before.Leader, after.InSync);
@@ -47,7 +50,7 @@ public sealed class NodeCallsTests
     }
 
     /// <summary>The distinct locations that the running nodes report for the partition.</summary>
-    private static PartitionLocation[] PlacesOf(ThreeNodes cluster) =>
+    private static PartitionLocation[] PlacesOf(SimThreeNodes cluster) =>
     [
         .. cluster.Brokers.Where(b => b is not null).Select(b => b!.Locate("orders")).Select(t => t is null ? default : t.Partitions[0])
             .DistinctBy(p => (p.Leader, p.LeaderEpoch, string.Join(',', p.InSync ?? []))),

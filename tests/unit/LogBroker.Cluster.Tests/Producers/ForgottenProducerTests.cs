@@ -119,14 +119,15 @@ public sealed class ForgottenProducerTests
     }
 
     [Fact]
-    public async Task ASkippedBatchIsNoDuplicateForTheNextLeader()
+    public void ASkippedBatchIsNoDuplicateForTheNextLeader()
     {
-        await using ThreeNodes cluster = await ThreeNodes.Start();
-        await cluster.Create("orders", 1);
-        Assert.Null(await Produce(cluster, 1));
-        await cluster.Kill(await cluster.WaitForLeader(Orders));
-        Assert.Equal(ErrorCode.OutOfOrderSequence, await Produce(cluster, 0));
-        Assert.Null(await Produce(cluster, 2));
+        using var cluster = SimThreeNodes.Start();
+        cluster.Checks.UncheckedTopics.Add("orders"); // the invariants know only producers that begin with the sequence number 0
+        cluster.Create("orders", 1);
+        Assert.Null(Produce(cluster, 1));
+        cluster.Kill(cluster.WaitForLeader(Orders));
+        Assert.Equal(ErrorCode.OutOfOrderSequence, Produce(cluster, 0));
+        Assert.Null(Produce(cluster, 2));
     }
 
     /// <summary>A replica that has not forgotten the producer sees its sequences jump, in either direction.</summary>
@@ -200,13 +201,12 @@ public sealed class ForgottenProducerTests
         return outcome.Response.Error?.Code;
     }
 
-    private static async Task<ErrorCode?> Produce(ThreeNodes cluster, int sequence)
+    private static ErrorCode? Produce(SimThreeNodes cluster, int sequence)
     {
         ErrorCode? code = null;
-        await cluster.Until(async () =>
+        cluster.Until(() =>
         {
-            Broker leader = cluster.Brokers[await cluster.WaitForLeader(Orders)]!;
-            code = (await Send(leader, new Outcomes(), sequence).Value).Error?.Code;
+            code = cluster.Call(cluster.WaitForLeader(Orders), b => Send(b, new Outcomes(), sequence).Value).Error?.Code;
             return code is not (ErrorCode.NotLeader or ErrorCode.OutcomeUnknown);
         });
         return code;

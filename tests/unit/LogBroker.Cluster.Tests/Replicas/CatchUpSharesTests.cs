@@ -5,6 +5,7 @@ namespace LogBroker.Cluster.Tests;
 
 /// <summary>
 /// Small fetch responses slow one partition down, and large ones for thousands of partitions take all memory (redpanda#2135).
+/// The test with three nodes needs real threads, because it checks which thread reads.
 /// </summary>
 public sealed class CatchUpSharesTests
 {

@@ -5,7 +5,9 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Reads for followers that are far behind.</summary>
+/// <summary>
+/// Reads for followers that are far behind. A failed read needs real threads, because only they have the threads for cold reads.
+/// </summary>
 public sealed class CatchUpTests
 {
     private static readonly TopicPartition Orders = new("orders", 0);
@@ -17,23 +19,23 @@ public sealed class CatchUpTests
     [Theory]
     [InlineData(0, true)]
     [InlineData(1, false)]
-    public async Task Entries_read_in_an_earlier_leadership_are_not_sent_in_a_later_one(int epochsAgo, bool isSent)
+    public void Entries_read_in_an_earlier_leadership_are_not_sent_in_a_later_one(int epochsAgo, bool isSent)
     {
-        await using ThreeNodes cluster = await ThreeNodes.Start();
-        await cluster.Create("orders", 1);
-        Assert.Null((await cluster.Produce(Orders, TestBatches.Of(5))).Error);
-        Assert.Null(cluster.Brokers[await cluster.WaitForLeader(Orders)]!.Hosted.Find(Orders, out HostedPartition hosted));
-        PartitionReplica replica = hosted.Replica!;
+        using var cluster = SimThreeNodes.Start();
+        cluster.Create("orders", 1);
+        Assert.Null(cluster.Produce(Orders, TestBatches.Of(5)).Error);
+        int leader = cluster.WaitForLeader(Orders);
+        PartitionReplica replica = cluster.ReplicaOf(leader, Orders);
+        RaftCore core = replica.Core;
         var slice = new WatchedSlice();
-        await cluster.Until(() => QueryCore(replica, core => core.Peers.Any(p => p.WantsEntries && p.Position == core.AppendedPosition)));
-        Assert.True(QueryCore(replica, core =>
+        cluster.Until(() => core.Peers.Any(p => p.WantsEntries && p.Position == core.AppendedPosition));
+        cluster.Run(leader, _ => replica.Post(() =>
         {
             Progress peer = core.Peers.First(p => p.WantsEntries && p.Position == core.AppendedPosition);
             var coldRead = new ReplicaOutbox.ColdRead(peer.Node, peer.Position, new Epoch(core.Epoch.Value - epochsAgo));
             replica.Outbox.CompleteColdRead(coldRead, (Result<LogSlice>)(LogSlice)slice);
-            return true;
         }));
-        await cluster.Until(() => slice.IsDisposed);
+        cluster.Until(() => slice.IsDisposed);
         Assert.Equal(isSent, slice.IsRead);
     }
 
@@ -69,22 +71,12 @@ public sealed class CatchUpTests
         Assert.Contains(loggers.Lines, l => l.Contains("which is far behind", StringComparison.Ordinal));
     }
 
-    private static T QueryCore<T>(PartitionReplica replica, Func<RaftCore, T> query)
-    {
-        var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        replica.Post(() => done.SetResult(query(replica.Core)));
-        return done.Task.WaitAsync(TimeSpan.FromSeconds(30)).GetAwaiter().GetResult();
-    }
-
     /// <summary>Log entries that record whether they were sent.</summary>
     private sealed class WatchedSlice : LogSlice
     {
-        private volatile bool _isRead;
-        private volatile bool _isDisposed;
+        public bool IsRead { get; private set; }
 
-        public bool IsRead => _isRead;
-
-        public bool IsDisposed => _isDisposed;
+        public bool IsDisposed { get; private set; }
 
         public override int Length => 100;
 
@@ -94,10 +86,10 @@ public sealed class CatchUpTests
 
         public override void CopyTo(int start, Span<byte> destination)
         {
-            _isRead = true;
+            IsRead = true;
             destination.Clear();
         }
 
-        public override void Dispose() => _isDisposed = true;
+        public override void Dispose() => IsDisposed = true;
     }
 }

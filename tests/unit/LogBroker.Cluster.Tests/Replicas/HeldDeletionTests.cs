@@ -3,7 +3,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>The disk blocks every call that frees a segment's space, until the test releases it.</summary>
+/// <summary>
+/// The disk blocks every call that frees a segment's space, until the test releases it. These tests need real threads, because they check
+/// that only the thread for deletions is blocked.
+/// </summary>
 public sealed class HeldDeletionTests
 {
     private const string NoThreadOnWindows = "on Windows the broker has no thread for deletions";

@@ -46,55 +46,49 @@ public sealed class IdleReplicaTests
     }
 
     [Fact]
-    public async Task An_idle_leader_reports_when_a_follower_goes_down_and_when_it_returns()
+    public void An_idle_leader_reports_when_a_follower_goes_down_and_when_it_returns()
     {
-        await using ThreeNodes cluster = await ThreeNodes.Start();
-        await cluster.Create("orders", 1);
-        PartitionReplica leader = await UntilIdle(cluster);
+        using var cluster = SimThreeNodes.Start();
+        cluster.Create("orders", 1);
+        PartitionReplica leader = UntilIdle(cluster);
         int away = (cluster.LeaderOf(Orders) + 1) % 3;
 
-        await cluster.Kill(away);
-        await cluster.Until(() => leader.Lagging.SequenceEqual([new NodeId(away + 1)]));
-        await cluster.Open(away);
-        await cluster.Until(() => leader.Lagging.Count == 0 && !leader.IsProgressDue);
+        cluster.Kill(away);
+        cluster.Until(() => leader.Lagging.SequenceEqual([new NodeId(away + 1)]));
+        cluster.Open(away);
+        cluster.Until(() => leader.Lagging.Count == 0 && !leader.IsProgressDue);
     }
 
     /// <summary>If idle Raft groups stop their timers, a dead leader may go unnoticed until a client writes (nats-server#7195).</summary>
     [Fact]
-    public async Task An_idle_partition_elects_a_new_leader_without_any_client_request()
+    public void An_idle_partition_elects_a_new_leader_without_any_client_request()
     {
-        await using ThreeNodes cluster = await ThreeNodes.Start();
-        await cluster.Create("orders", 1);
-        await UntilIdle(cluster);
-        await cluster.Kill(cluster.LeaderOf(Orders));
-        Assert.Equal(new Offset(5), ReplicaOf(cluster, await cluster.WaitForLeader(Orders)).Log.Bounds.HighWatermark);
+        using var cluster = SimThreeNodes.Start();
+        cluster.Create("orders", 1);
+        UntilIdle(cluster);
+        cluster.Kill(cluster.LeaderOf(Orders));
+        Assert.Equal(new Offset(5), cluster.ReplicaOf(cluster.WaitForLeader(Orders), Orders).Log.Bounds.HighWatermark);
     }
 
     /// <summary>
     /// Regression: a follower built its producer state only after a minute, or on election, by reading its whole log on the loop.
     /// </summary>
     [Fact]
-    public async Task A_follower_builds_its_producer_state_while_it_replicates()
+    public void A_follower_builds_its_producer_state_while_it_replicates()
     {
-        await using ThreeNodes cluster = await ThreeNodes.Start();
-        await cluster.Create("orders", 1);
-        await UntilIdle(cluster);
-        await cluster.Until(() => Enumerable.Range(0, 3).All(at => ReplicaOf(cluster, at).ProducersRemembered == 1));
+        using var cluster = SimThreeNodes.Start();
+        cluster.Create("orders", 1);
+        UntilIdle(cluster);
+        cluster.Until(() => Enumerable.Range(0, 3).All(at => cluster.ReplicaOf(at, Orders).ProducersRemembered == 1));
     }
 
     /// <summary>Writes five records, and returns the leader once it is idle.</summary>
-    private static async Task<PartitionReplica> UntilIdle(ThreeNodes cluster)
+    private static PartitionReplica UntilIdle(SimThreeNodes cluster)
     {
-        Assert.Null((await cluster.Produce(Orders, TestBatches.Of(5))).Error);
-        PartitionReplica leader = ReplicaOf(cluster, await cluster.WaitForLeader(Orders));
-        await cluster.Until(() => !leader.IsProgressDue && leader.Progress.Count(p => p.IsInSync) == 3);
+        Assert.Null(cluster.Produce(Orders, TestBatches.Of(5)).Error);
+        PartitionReplica leader = cluster.ReplicaOf(cluster.WaitForLeader(Orders), Orders);
+        cluster.Until(() => !leader.IsProgressDue && leader.Progress.Count(p => p.IsInSync) == 3);
         return leader;
-    }
-
-    private static PartitionReplica ReplicaOf(ThreeNodes cluster, int at)
-    {
-        Assert.Null(cluster.Brokers[at]!.Hosted.Find(Orders, out HostedPartition hosted));
-        return hosted.Replica!;
     }
 
     private sealed class NoLoop : IPartitionScheduler

@@ -96,38 +96,38 @@ public sealed class LogStartTests
     /// After its return it treated the truncation of committed records as a bug, and ended its process at every start.
     /// </summary>
     [Fact]
-    public async Task AReplicaOfAMemoryTopicIsResetWhenItHasRecordsThatTheOthersLost()
+    public void AReplicaOfAMemoryTopicIsResetWhenItHasRecordsThatTheOthersLost()
     {
-        await using ThreeNodes cluster = await ThreeNodes.Start();
-        await cluster.Create("t", 1, ("durability", "memory"));
-        int leader = await cluster.WaitForLeader(Topic);
+        using var cluster = SimThreeNodes.Start();
+        cluster.Create("t", 1, ("durability", "memory"));
+        int leader = cluster.WaitForLeader(Topic);
         (int kept, int other) = ((leader + 1) % 3, (leader + 2) % 3);
         foreach (int loser in (int[])[leader, other])
         {
-            cluster.DiskOf(loser).Fault = WithoutSyncs; // else the flush thread may be faster than the power cut
+            cluster.Nodes[loser].Disk.Fault = WithoutSyncs; // else the flush thread may be faster than the power cut
         }
 
-        Assert.Null((await cluster.Produce(Topic, TestBatches.Of(5))).Error);
-        await cluster.Until(() => cluster.Brokers.All(b => Replica(b!).Log.Bounds.HighWatermark == new Offset(5)));
-        Replica(cluster.Brokers[kept]!).StoreHighWatermark(); // as each snapshot of producers does, and each log start
-        await cluster.Stop(kept);
+        Assert.Null(cluster.Produce(Topic, TestBatches.Of(5)).Error);
+        cluster.Until(() => cluster.Brokers.All(b => Replica(b!).Log.Bounds.HighWatermark == new Offset(5)));
+        cluster.Run(kept, b => Replica(b).StoreHighWatermark()); // as each snapshot of producers does, and each log start
+        cluster.Stop(kept);
         foreach (int loser in (int[])[other, leader])
         {
-            await cluster.Kill(loser);
-            cluster.DiskOf(loser).Fault = null;
+            cluster.Kill(loser);
+            cluster.Nodes[loser].Disk.Fault = null;
         }
 
-        await cluster.Open(leader);
-        await cluster.Open(other);
-        ProduceOutcome outcome = await cluster.Produce(Topic, TestBatches.Of(2, fill: 7));
+        cluster.Open(leader);
+        cluster.Open(other);
+        ProduceOutcome outcome = cluster.Produce(Topic, TestBatches.Of(2, fill: 7));
         Assert.Equal((null, Offset.Zero), (outcome.Error, outcome.BaseOffset));
 
-        await cluster.Open(kept);
-        await cluster.Until(() => cluster.Brokers.All(
+        cluster.Open(kept);
+        cluster.Until(() => cluster.Brokers.All(
             b => b!.Hosted.Find(Topic, out HostedPartition hosted) is null
                 && hosted.Replica is { Log: { CloseReason: null, Bounds: { HighWatermark.Value: 2, End.Value: 2 } } } replica
                 && replica.Log.Epochs.Markers.SequenceEqual(Replica(cluster.Brokers[leader]!).Log.Epochs.Markers)));
-        await cluster.MoveLeaderTo(Topic, new NodeId(kept + 1)); // it has its vote again
+        cluster.MoveLeaderTo(Topic, new NodeId(kept + 1)); // it has its vote again
     }
 
     /// <summary>Makes syncs of the topic's segments fail for now, so their data stays in memory.</summary>

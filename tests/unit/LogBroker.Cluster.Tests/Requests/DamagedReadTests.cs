@@ -16,47 +16,46 @@ public sealed class DamagedReadTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_damaged_leader_with_peers_sends_its_client_on_to_the_next_leader(bool isLookup)
+    public void A_damaged_leader_with_peers_sends_its_client_on_to_the_next_leader(bool isLookup)
     {
-        await using ThreeNodes cluster = await ThreeNodes.Start();
-        await cluster.Create(Orders.Topic, 1);
-        await cluster.Produce(Orders, TestBatches.Of(5, valueBytes: 100));
-        int damaged = await cluster.WaitForLeader(Orders);
-        await cluster.Until(() => Enumerable.Range(0, 3).All(at => cluster.ReplicaOf(at, Orders).Log.Bounds.Flushed.Value == 5));
-        Damage(cluster.DiskOf(damaged));
+        using var cluster = SimThreeNodes.Start();
+        cluster.Create(Orders.Topic, 1);
+        cluster.Produce(Orders, TestBatches.Of(5, valueBytes: 100));
+        int damaged = cluster.WaitForLeader(Orders);
+        cluster.Until(() => Enumerable.Range(0, 3).All(at => cluster.ReplicaOf(at, Orders).Log.Bounds.Flushed.Value == 5));
+        Damage(cluster.Nodes[damaged]);
 
-        Broker leader = cluster.Brokers[damaged]!;
         BrokerError? error = isLookup
-            ? (await leader.FindOffset(Orders, new LogQuery(LogQueryKind.Timestamp, 0), CancellationToken.None)).Error
-            : await ErrorOf(leader, FromStart);
+            ? cluster.Call(damaged, b => b.FindOffset(Orders, new LogQuery(LogQueryKind.Timestamp, 0), CancellationToken.None)).Error
+            : cluster.Call(damaged, b => ErrorOf(b, FromStart));
         Assert.Equal(ErrorCode.NotLeader, error?.Code);
         Assert.Contains("its replica is quarantined: /data/topics/orders~", error!.Message, StringComparison.Ordinal);
         Assert.False(error.Metadata.ContainsKey("leaderNodeId"));
 
-        await cluster.Until(async () =>
+        cluster.Until(() =>
         {
-            error = await ErrorOf(cluster.Brokers[await cluster.WaitForLeader(Orders)]!, FromStart);
+            error = cluster.Call(cluster.WaitForLeader(Orders), b => ErrorOf(b, FromStart));
             Assert.NotEqual(ErrorCode.PartitionQuarantined, error?.Code);
             return error is null;
         });
     }
 
     [Fact]
-    public async Task A_closed_replica_that_waits_for_its_repair_names_the_damage()
+    public void A_closed_replica_that_waits_for_its_repair_names_the_damage()
     {
-        await using ThreeNodes cluster = await ThreeNodes.Start();
-        await cluster.Create(Orders.Topic, 1);
-        await cluster.Produce(Orders, TestBatches.Of(5, valueBytes: 100));
-        await cluster.Until(() => cluster.ReplicaOf(0, Orders).Log.Bounds.HighWatermark.Value == 5);
-        await cluster.Stop(1);
-        await cluster.Stop(2);
-        Damage(cluster.DiskOf(0));
+        using var cluster = SimThreeNodes.Start();
+        cluster.Create(Orders.Topic, 1);
+        cluster.Produce(Orders, TestBatches.Of(5, valueBytes: 100));
+        cluster.Until(() => cluster.ReplicaOf(0, Orders).Log.Bounds.HighWatermark.Value == 5);
+        cluster.Stop(1);
+        cluster.Stop(2);
+        Damage(cluster.Nodes[0]);
 
         Broker broker = cluster.Brokers[0]!;
         Assert.Null(broker.Hosted.Find(Orders, out HostedPartition hosted));
-        Assert.False(hosted.Replica!.Log.Read(Offset.Zero, new Offset(5), 1 << 20).IsOk);
-        await cluster.Until(() => broker.Hosted.Find(Orders, out _) is not null);
-        BrokerError? error = await ErrorOf(broker, FromStart);
+        Assert.False(cluster.Run(0, _ => hosted.Replica!.Log.Read(Offset.Zero, new Offset(5), 1 << 20)).IsOk);
+        cluster.Until(() => broker.Hosted.Find(Orders, out _) is not null);
+        BrokerError? error = cluster.Call(0, b => ErrorOf(b, FromStart));
         Assert.Equal(ErrorCode.NotLeader, error?.Code);
         Assert.Contains("crc expected", error!.Message, StringComparison.Ordinal);
     }
@@ -89,6 +88,12 @@ public sealed class DamagedReadTests
         var command = new FetchCommand(items, BytesMin: 1_000, BytesMax: 1_000, WaitMsMax: 60_000);
         using FetchedSlices response = (await broker.Broker.Fetch(command, CancellationToken.None)).Value;
         Assert.Equal((5, 0, null), (response.Items[0].Slice.NextOffset.Value, response.Items[1].Slice.Length, response.Items[1].Error));
+    }
+
+    private static void Damage(SimNode node)
+    {
+        node.IsDamaged = true;
+        Damage(node.Disk);
     }
 
     private static void Damage(SimDisk disk) => disk.Corrupt(

@@ -135,20 +135,21 @@ public sealed class PartitionLookupTests
     }
 
     [Fact]
-    public async Task ACallerCanWaitForAnElectionToEnd()
+    public void ACallerCanWaitForAnElectionToEnd()
     {
-        await using ThreeNodes cluster = await ThreeNodes.Start();
-        await cluster.Create("orders", 1);
-        int leader = await cluster.WaitForLeader(Orders);
-        Broker other = cluster.Brokers[(leader + 1) % 3]!;
-        await cluster.Until(() => other.Find(Orders).Leader == new NodeId(leader + 1)); // this node learns it shortly after the leader
-        await cluster.Kill(leader);
-        await cluster.Until(() => other.Find(Orders).Leader.Value != leader + 1);
-        Assert.True(await other.WaitForLeader(Orders, 20_000, CancellationToken.None));
+        using var cluster = SimThreeNodes.Start();
+        cluster.Create("orders", 1);
+        int leader = cluster.WaitForLeader(Orders);
+        int follower = (leader + 1) % 3;
+        Broker other = cluster.Brokers[follower]!;
+        cluster.Until(() => other.Find(Orders).Leader == new NodeId(leader + 1)); // this node learns it shortly after the leader
+        cluster.Kill(leader);
+        cluster.Until(() => other.Find(Orders).Leader.Value != leader + 1);
+        Assert.True(cluster.Call(follower, b => b.WaitForLeader(Orders, 20_000, CancellationToken.None)));
         Assert.NotEqual(leader + 1, other.Find(Orders).Leader.Value);
 
         // That partition will never have a leader.
-        Assert.True(await other.WaitForLeader(new TopicPartition("none", 0), 20_000, CancellationToken.None));
+        Assert.True(cluster.Call(follower, b => b.WaitForLeader(new TopicPartition("none", 0), 20_000, CancellationToken.None)));
     }
 
     private static async Task<Epoch> RecordEpochAt(TestBroker broker, long offset) =>

@@ -49,17 +49,17 @@ public sealed class RecompressionTests
     }
 
     [Fact]
-    public async Task ARetryIsRecognisedAfterAFailoverAndAChangeOfTheSetting()
+    public void ARetryIsRecognisedAfterAFailoverAndAChangeOfTheSetting()
     {
-        await using ThreeNodes cluster = await ThreeNodes.Start();
-        await cluster.Create("a", 1, ("compression.type", "zstd"));
+        using var cluster = SimThreeNodes.Start();
+        cluster.Create("a", 1, ("compression.type", "zstd"));
         byte[] batch = Idempotent(CompressionCodec.None, 'v');
-        Assert.Null((await cluster.Produce(Topic, batch)).Error);
-        await cluster.Kill(await cluster.WaitForLeader(Topic));
-        Assert.True((await cluster.Produce(Topic, batch)).IsDuplicate);
-        Assert.Null(await cluster.Alter("a", "compression.type", "producer"));
-        await cluster.Until(async () => cluster.ReplicaOf(await cluster.WaitForLeader(Topic), Topic).Topic.Config.Compression is null);
-        ProduceOutcome retry = await cluster.Produce(Topic, batch);
+        Assert.Null(cluster.Produce(Topic, batch).Error);
+        cluster.Kill(cluster.WaitForLeader(Topic));
+        Assert.True(cluster.Produce(Topic, batch).IsDuplicate);
+        Assert.Null(cluster.Alter("a", "compression.type", "producer"));
+        cluster.Until(() => cluster.ReplicaOf(cluster.WaitForLeader(Topic), Topic).Topic.Config.Compression is null);
+        ProduceOutcome retry = cluster.Produce(Topic, batch);
         Assert.Equal((true, Offset.Zero), (retry.IsDuplicate, retry.BaseOffset));
     }
 

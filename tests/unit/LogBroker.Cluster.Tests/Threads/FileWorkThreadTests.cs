@@ -4,7 +4,10 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Heartbeats need the thread pool, which has one thread on a node with one CPU.</summary>
+/// <summary>
+/// Heartbeats need the thread pool, which has one thread on a node with one CPU. These tests need real threads, because they check which
+/// thread works on files, and that a blocked one stops no other work.
+/// </summary>
 public sealed class FileWorkThreadTests
 {
     private static readonly TopicPartition Orders = new("orders", 0);

@@ -3,6 +3,9 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
+/// <summary>
+/// Slow work does not delay small writes. These tests need real threads, because they block one and check that the others continue.
+/// </summary>
 public sealed class SmallBesideBulkTests
 {
     [Fact]

@@ -74,13 +74,13 @@ public sealed class TopicLimitTests
     }
 
     [Fact]
-    public async Task LimitsNeedTheirFeatureOnEveryNode()
+    public void LimitsNeedTheirFeatureOnEveryNode()
     {
-        await using var cluster = new ThreeNodes();
-        cluster.Reads[2] = ClusterFeature.Baseline;
-        await cluster.OpenAll();
-        await cluster.Until(() => cluster.Brokers.All(b => b!.Features.Refusal(ClusterFeature.PrefixLimits)?.Code != ErrorCode.Busy));
-        BrokerError? error = await cluster.AtController(b => new(b.TopicLimits.Change(new("a") { BytesMax = 1 }, false, default)));
+        using var cluster = new SimThreeNodes();
+        cluster.Nodes[2].Reads = ClusterFeature.Baseline;
+        cluster.OpenAll();
+        cluster.Until(() => cluster.Brokers.All(b => b!.Features.Refusal(ClusterFeature.PrefixLimits)?.Code != ErrorCode.Busy));
+        BrokerError? error = cluster.AtController(b => new(b.TopicLimits.Change(new("a") { BytesMax = 1 }, false, default)));
         Assert.Equal(ErrorCode.UnsupportedVersion, error?.Code);
     }
 

@@ -330,81 +330,84 @@ public sealed class TableTests
 
     /// <summary>Regression: an empty or lagging follower reported no lag, because it knew only its own high watermark.</summary>
     [Fact]
-    public async Task AFollowerServesReadsOnlyAfterCatchingUpAndReportsHowLongItsLeaderWasUnreachable()
+    public void AFollowerServesReadsOnlyAfterCatchingUpAndReportsHowLongItsLeaderWasUnreachable()
     {
-        await using ThreeNodes cluster = await ThreeNodes.Start();
-        await cluster.Create("t", 1, ("cleanup.policy", "compact"));
-        Assert.Null((await cluster.Produce(Table, Keyed.Of(("a", "1")))).Error);
-        int leader = await cluster.WaitForLeader(Table);
+        using var cluster = SimThreeNodes.Start();
+        cluster.Create("t", 1, ("cleanup.policy", "compact"));
+        Assert.Null(cluster.Produce(Table, Keyed.Of(("a", "1"))).Error);
+        int leader = cluster.WaitForLeader(Table);
         int follower = (leader + 1) % 3;
         var relaxed = new TableGet(Table, ["a"u8.ToArray()]) { AllowsFollower = true };
         Result<TableGetResult> seen = default;
         bool ReadMatches(Func<bool> holds)
         {
-            ValueTask<Result<TableGetResult>> requested = cluster.Brokers[follower]!.GetTable(relaxed, CancellationToken.None);
+            ValueTask<Result<TableGetResult>> requested = cluster.Run(follower, b => b.GetTable(relaxed, CancellationToken.None));
             seen = requested.IsCompleted ? requested.Result : default;
             return requested.IsCompleted && holds();
         }
 
-        await cluster.Until(() => ReadMatches(() => seen.IsOk && seen.Value is { Freshness.BehindMs: 0 } a && Text(a.Entries[0]) == "1"));
-        await cluster.Kill(leader);
-        await cluster.Kill((leader + 2) % 3);
-        await cluster.Until(() => ReadMatches(() => seen.IsOk && seen.Value is { Freshness.BehindMs: > 0 } a && Text(a.Entries[0]) == "1"));
-        await cluster.Kill(follower);
-        await cluster.Open(follower);
+        cluster.Until(() => ReadMatches(() => seen.IsOk && seen.Value is { Freshness.BehindMs: 0 } a && Text(a.Entries[0]) == "1"));
+        cluster.Kill(leader);
+        cluster.Kill((leader + 2) % 3);
+        cluster.Until(() => ReadMatches(() => seen.IsOk && seen.Value is { Freshness.BehindMs: > 0 } a && Text(a.Entries[0]) == "1"));
+        cluster.Kill(follower);
+        cluster.Open(follower);
         for (int i = 0; i < 20; i++)
         {
             Assert.True(ReadMatches(() => true));
             Assert.Equal(ErrorCode.NotLeader, seen.Error?.Code);
         }
 
-        await cluster.Open(leader);
-        await cluster.Open((leader + 2) % 3);
-        Assert.Null((await cluster.Produce(Table, Keyed.Of(("a", "2")))).Error);
-        follower = (await cluster.WaitForLeader(Table) + 1) % 3;
-        await cluster.Until(() => ReadMatches(() => seen.IsOk && seen.Value is { Freshness.BehindMs: 0 } a && Text(a.Entries[0]) == "2"));
+        cluster.Open(leader);
+        cluster.Open((leader + 2) % 3);
+        Assert.Null(cluster.Produce(Table, Keyed.Of(("a", "2"))).Error);
+        follower = (cluster.WaitForLeader(Table) + 1) % 3;
+        cluster.Until(() => ReadMatches(() => seen.IsOk && seen.Value is { Freshness.BehindMs: 0 } a && Text(a.Entries[0]) == "2"));
     }
 
     [Fact]
     [Guarantee("A stale leader acknowledges nothing")]
-    public async Task OnThreeNodesALinearizableReadSeesAcknowledgedWritesAndFollowersServeOtherReads()
+    public void OnThreeNodesALinearizableReadSeesAcknowledgedWritesAndFollowersServeOtherReads()
     {
-        await using ThreeNodes cluster = await ThreeNodes.Start();
-        await cluster.Create("t", 1, ("cleanup.policy", "compact"));
+        using var cluster = SimThreeNodes.Start();
+        cluster.Create("t", 1, ("cleanup.policy", "compact"));
         ReadOnlyMemory<byte>[] keys = ["a"u8.ToArray()];
         for (int i = 0; i < 50; i++)
         {
-            Assert.Null((await cluster.Produce(Table, Keyed.Of(("a", $"{i}")))).Error);
-            Assert.Equal($"{i}", await ReadAtLeader(cluster, keys));
+            Assert.Null(cluster.Produce(Table, Keyed.Of(("a", $"{i}"))).Error);
+            Assert.Equal($"{i}", ReadAtLeader(cluster, keys));
         }
 
-        int led = await cluster.WaitForLeader(Table);
-        Broker follower = cluster.Brokers[(led + 1) % 3]!;
-        Assert.Equal(ErrorCode.NotLeader, (await follower.GetTable(new TableGet(Table, keys), CancellationToken.None)).Error!.Code);
+        int led = cluster.WaitForLeader(Table);
+        int follower = (led + 1) % 3;
+        Assert.Equal(ErrorCode.NotLeader, Get(cluster, follower, new TableGet(Table, keys)).Error!.Code);
         var linearizable = new TableGet(Table, keys) { Linearizable = true, AllowsFollower = true };
-        Assert.Equal(ErrorCode.NotLeader, (await follower.GetTable(linearizable, CancellationToken.None)).Error!.Code);
+        Assert.Equal(ErrorCode.NotLeader, Get(cluster, follower, linearizable).Error!.Code);
         var relaxed = new TableGet(Table, keys) { AllowsFollower = true };
         Result<TableGetResult> seen = default;
-        await cluster.Until(() =>
+        cluster.Until(() =>
         {
-            ValueTask<Result<TableGetResult>> requested = follower.GetTable(relaxed, CancellationToken.None);
+            ValueTask<Result<TableGetResult>> requested = cluster.Run(follower, b => b.GetTable(relaxed, CancellationToken.None));
             seen = requested.IsCompleted ? requested.Result : default;
             return seen.IsOk && seen.Value is not null && Text(seen.Value.Entries[0]) == "49";
         });
 
-        await cluster.Kill(led);
-        Assert.Null((await cluster.Produce(Table, Keyed.Of(("a", "after")))).Error);
-        Assert.Equal("after", await ReadAtLeader(cluster, keys));
+        cluster.Kill(led);
+        Assert.Null(cluster.Produce(Table, Keyed.Of(("a", "after"))).Error);
+        Assert.Equal("after", ReadAtLeader(cluster, keys));
     }
 
+    private static Result<TableGetResult> Get(SimThreeNodes cluster, int at, TableGet request) =>
+        cluster.Call(at, b => b.GetTable(request, CancellationToken.None));
+
     /// <summary>A linearizable read, retried while the leader changes or the table lags.</summary>
-    private static async Task<string?> ReadAtLeader(ThreeNodes cluster, ReadOnlyMemory<byte>[] keys)
+    private static string? ReadAtLeader(SimThreeNodes cluster, ReadOnlyMemory<byte>[] keys)
     {
         var request = new TableGet(Table, keys) { Linearizable = true };
         Result<TableGetResult> response = default;
-        await cluster.Until(async () =>
+        cluster.Until(() =>
         {
-            response = await cluster.Brokers[await cluster.WaitForLeader(Table)]!.GetTable(request, CancellationToken.None);
+            response = Get(cluster, cluster.WaitForLeader(Table), request);
             return response.Error?.Code is not (ErrorCode.NotLeader or ErrorCode.OffsetNotAvailable or ErrorCode.Busy);
         });
         Assert.Null(response.Error);
