@@ -45,7 +45,7 @@ public sealed class TableReadTests : IAsyncLifetime
             await using Transaction transaction = await producer.BeginAsync();
             await transaction.EnqueueAsync("t", "k", i);
             await transaction.CommitAsync();
-            await _client.UntilCompleteAsync("id");
+            await _broker.SettleAsync();
             Assert.Equal(i, (await table.GetAsync("k")).Value);
         }
     }

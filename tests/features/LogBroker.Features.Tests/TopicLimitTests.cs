@@ -95,10 +95,12 @@ public sealed class TopicLimitTests : IAsyncLifetime
         await AssertViolatesAsync("topic add-partitions t.old 2 --yes", "min-replicas=3");
         var shrunk = await Assert.ThrowsAsync<LogBrokerException>(() => _client.Cluster.ReassignAsync([new("t.good", 0, [1])]));
         Assert.Equal(ErrorCode.PolicyViolation, shrunk.Reason);
+        await _server.SettleAsync();
         int other = ((await _client.Topics.GetAsync("t.old")).Partitions[0].LeaderNodeId % 3) + 1;
         await _client.Cluster.ReassignAsync([new("t.old", 0, [other])]);
 
         await RunAllAsync("limit set t. partitions=2");
+        await _server.SettleAsync();
         await using KafkaConnection kafka = await KafkaConnection.OpenAsync(_server.Nodes[1].KafkaServer);
         var creation = new CreateTopicsRequest
         {
@@ -188,6 +190,7 @@ public sealed class TopicLimitTests : IAsyncLifetime
 
     private async Task<ProduceResponse.PartitionProduceResponse> ProduceAsKafkaAsync(string topic)
     {
+        await _server.SettleAsync();
         int leader = (await _client.Topics.GetAsync(topic)).Partitions[0].LeaderNodeId;
         await using KafkaConnection kafka = await KafkaConnection.OpenAsync(_server.Nodes[leader - 1].KafkaServer);
         ProduceRequest.PartitionProduceData data = new() { Records = new KafkaRecords(new ReadOnlySequence<byte>(TestBatches.Of(1))) };

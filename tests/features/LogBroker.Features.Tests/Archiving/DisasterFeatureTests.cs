@@ -242,7 +242,7 @@ public sealed class DisasterFeatureTests : IAsyncDisposable
             await transaction.EnqueueAsync("t", value, value);
             await transaction.FlushAsync();
             await (commits ? transaction.CommitAsync() : transaction.AbortAsync());
-            await _site.Client.UntilCompleteAsync("billing-1");
+            await _site.Server.SettleAsync();
         }
     }
 

@@ -53,7 +53,8 @@ public sealed class ExportRunTests(DecodingBroker broker) : IClassFixture<Decodi
             await transaction.AbortAsync();
         }
 
-        await Wait.UntilAsync(async () => (await broker.Client.ListOffsetsAsync(_topic, Position.End))[0].Offset == 3);
+        await broker.Server.SettleAsync();
+        Assert.Equal(3, (await broker.Client.ListOffsetsAsync(_topic, Position.End))[0].Offset);
         await ExportAsync();
         await TrimAsync(3);
         await ProduceAsync(1);

@@ -95,7 +95,7 @@ public sealed class FilteredReadTests(HandlerBroker broker)
             await (commits ? transaction.CommitAsync() : transaction.AbortAsync());
         }
 
-        await Client.UntilCompleteAsync(topic);
+        await broker.Server.SettleAsync();
         await Client.WriteAsync(topic, [new ProducerRecord("ada"u8.ToArray(), null)]);
         Assert.Equal([2L], await Client.OffsetsAsync(topic, "value = paid"));
         Assert.Equal([2L, 4], await Client.OffsetsAsync(topic, "key = ada"));
@@ -173,6 +173,7 @@ public sealed class FilteredReadTests(HandlerBroker broker)
         await using LogBrokerClient client = server.CreateClient();
         await new Site(server, client).RunAsync("topic create t -p 1 -r 1");
         await client.WriteAsync("t", [new((byte[])[0, 0, 0, 9, 9, .. " berlin"u8])]);
+        await server.SettleAsync();
         int leader = (await client.Cluster.GetMetadataAsync(["t"])).Topics[0].Partitions[0].LeaderNodeId;
         LogBrokerTestNode[] others = [.. server.Nodes.Where(node => node.Id != leader)];
         await Task.WhenAll(others.Select(node => node.KillAsync()));

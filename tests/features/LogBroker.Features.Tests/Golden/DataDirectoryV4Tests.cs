@@ -29,7 +29,7 @@ public sealed class DataDirectoryV4Tests
         Assert.Equal(TransactionState.CompleteAbort, (await client.Transactions.DescribeAsync("ended")).State);
         await using TransactionalProducer successor = client.CreateTransactionalProducer("open");
         await (await WriteAsync(await successor.BeginAsync(), "new")).CommitAsync();
-        await client.UntilCompleteAsync("open");
+        await Settling.SettleAsync([server.GrpcAddress]);
         Assert.Equal("committed\nnew\n", await ConsumeAsync(server));
         Assert.Equal("committed\naborted\nopen\nnew\n", await ConsumeAsync(server, "--isolation", "uncommitted"));
         Assert.Equal("committed\n", await ConsumeAsync(server, "--group", "audit", "-n", "1"));

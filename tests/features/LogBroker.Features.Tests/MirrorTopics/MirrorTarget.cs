@@ -55,6 +55,9 @@ public sealed class MirrorTarget : IAsyncLifetime
 
     internal async Task<long> EndAsync(string topic) => (await Client.ListOffsetsAsync(topic, Position.End))[0].Offset;
 
-    internal async Task<LogBrokerTestNode> LeaderAsync(string topic) =>
-        Server.Nodes[(await Client.Topics.GetAsync(topic)).Partitions[0].LeaderNodeId - 1];
+    internal async Task<LogBrokerTestNode> LeaderAsync(string topic)
+    {
+        await Server.SettleAsync();
+        return Server.Nodes[(await Client.Topics.GetAsync(topic)).Partitions[0].LeaderNodeId - 1];
+    }
 }

@@ -133,7 +133,7 @@ public sealed class StandbyFeatureTests : StandbyScenario
             await transaction.EnqueueAsync("t", "key", value);
             await transaction.FlushAsync();
             await (commits ? transaction.CommitAsync() : transaction.AbortAsync());
-            await site.Client.UntilCompleteAsync("billing-1");
+            await site.Server.SettleAsync();
         }
     }
 

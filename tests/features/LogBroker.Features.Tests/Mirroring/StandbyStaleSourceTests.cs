@@ -55,7 +55,7 @@ public sealed class StandbyStaleSourceTests : StandbyScenario
         await East.Server.Nodes[0].StopAsync();
         whileStopped();
         await East.Server.Nodes[0].StartAsync();
-        await East.Server.UntilReadyAsync();
+        await East.Server.SettleAsync();
     }
 
     /// <summary>Holds back the fetches of a source, as a rate limit or a slow target does.</summary>

@@ -17,7 +17,8 @@ public sealed class KafkaReassignmentTests(FourNodes cluster)
         Assert.Equal("0 39 38 85 3", await AlterAsync("k-moved", [4, 2, 3], [1, 2, 77], [4], null, [1, 2, 3]));
         await cluster.UntilOnAsync("k-moved", "4,2,3 1,2,3 1,2,3 1,2,3");
         Assert.Empty(await ListAsync());
-        await Wait.UntilAsync(async () => await ReplicasAsync("k-moved") is [4, 2, 3]);
+        await cluster.Server.SettleAsync();
+        Assert.Equal("4,2,3", string.Join(',', await ReplicasAsync("k-moved")));
     }
 
     [Fact]
@@ -28,7 +29,8 @@ public sealed class KafkaReassignmentTests(FourNodes cluster)
         {
             Assert.Equal("0", await AlterAsync("k-stuck", [9, 1, 2]));
             Assert.Equal("k-stuck/0 on 9,1,2,3 +9 -3", Assert.Single(await ListAsync()));
-            await Wait.UntilAsync(async () => await ReplicasAsync("k-stuck") is [9, 1, 2, 3]);
+            await cluster.Server.SettleAsync();
+            Assert.Equal("9,1,2,3", string.Join(',', await ReplicasAsync("k-stuck")));
             Assert.Equal("0", await AlterAsync("k-stuck", [null]));
             Assert.Empty(await ListAsync());
             await cluster.UntilOnAsync("k-stuck", "1,2,3");
@@ -47,8 +49,8 @@ public sealed class KafkaReassignmentTests(FourNodes cluster)
         {
             Resources = [new() { ResourceType = 4, ResourceName = "4", ConfigurationKeys = [LeaderRate] }],
         };
-        await Wait.UntilAsync(async () =>
-            (await SendAsync<DescribeConfigsResponse>(describe, 4)).Results[0].Configs is [{ Value: "5000000" }]);
+        await cluster.Server.SettleAsync();
+        Assert.Equal("5000000", Assert.Single((await SendAsync<DescribeConfigsResponse>(describe, 4)).Results[0].Configs).Value);
 
         Assert.Equal(0, await ConfigureAsync(LeaderRate, null));
         Assert.Equal(0, (await cluster.Client.Cluster.ListMovesAsync()).ThrottleBytesPerSecond);
@@ -59,8 +61,9 @@ public sealed class KafkaReassignmentTests(FourNodes cluster)
     public async Task A_fetch_of_the_epoch_before_a_move_is_fenced_though_the_leader_stays()
     {
         await cluster.NewTopicAsync("k-fenced");
-        int before = 0;
-        await Wait.UntilAsync(async () => (before = (await cluster.Client.Cluster.ListPartitionsAsync("k-fenced"))[0].LeaderEpoch) > 0);
+        await cluster.Server.SettleAsync();
+        int before = (await cluster.Client.Cluster.ListPartitionsAsync("k-fenced"))[0].LeaderEpoch;
+        Assert.InRange(before, 1, int.MaxValue);
         await cluster.Client.Cluster.ReassignAsync([new WantedNodes("k-fenced", 0, [1, 2, 4])]);
         await cluster.UntilOnAsync("k-fenced", "1,2,4");
 

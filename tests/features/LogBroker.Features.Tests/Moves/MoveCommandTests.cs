@@ -25,7 +25,8 @@ public sealed class MoveCommandTests(FourNodes cluster)
         Assert.Equal(["a", "b", "c"], read.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Order());
 
         (await cluster.RunAsync("reassign -t planned --replicas 1 --apply --wait")).MustSucceed();
-        await Wait.UntilAsync(async () => !(await cluster.ReplicasAsync("planned")).Contains(','));
+        await cluster.Server.SettleAsync();
+        Assert.DoesNotContain(',', await cluster.ReplicasAsync("planned"));
     }
 
     [Fact]

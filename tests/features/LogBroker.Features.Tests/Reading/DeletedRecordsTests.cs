@@ -238,7 +238,8 @@ public sealed class DeletedRecordsTests(HandlerBroker broker) : IClassFixture<Ha
             await aborted.AbortAsync();
         }
 
-        await Wait.UntilAsync(async () => (await Client.ListOffsetsAsync(topic, Position.End))[0].Offset == 4);
+        await broker.Server.SettleAsync();
+        Assert.Equal(4, (await Client.ListOffsetsAsync(topic, Position.End))[0].Offset);
         return 4;
     }
 }

@@ -57,7 +57,7 @@ public sealed class UnverifiedReadTests : IAsyncLifetime
         await using Transaction committed = await producer.BeginAsync();
         await committed.EnqueueAsync("orders", "key", "committed");
         await committed.CommitAsync();
-        await _client.UntilCompleteAsync("id");
+        await _broker.SettleAsync();
         Assert.Equal(["pay 100", "committed"], await ServerTests.ReadAsync(_client, "orders"));
         Damage();
         Assert.Equal(ErrorCode.PartitionQuarantined, await ReasonOfFailedReadAsync());

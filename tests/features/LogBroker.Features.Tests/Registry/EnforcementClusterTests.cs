@@ -28,6 +28,7 @@ public sealed class EnforcementClusterTests() : EnforcementScenario(nodes: 3)
         await Site.RunAsync("cluster health --wait-healthy");
         (_, byte[] known) = await RegisterAsync("t-value", Definition(SchemaFormat.Avro));
         await Site.Client.Schemas.SetCompatibilityAsync("t-value", SchemaCompatibility.None);
+        await Site.Server.SettleAsync();
         int controller = Site.Server.Nodes[0].Broker!.Controller.Value;
         var partition = (await Site.Client.Topics.GetAsync("t")).Partitions.First(p => p.LeaderNodeId != controller);
         Assert.Null(await RefusalOfAsync(new ProducerRecord(Text("first"), known) { Partition = partition.Partition }));

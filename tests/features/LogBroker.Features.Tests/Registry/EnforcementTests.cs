@@ -196,7 +196,7 @@ public sealed class EnforcementTests() : EnforcementScenario(nodes: 1)
         LogBrokerException refused = await Assert.ThrowsAnyAsync<LogBrokerException>(() => CommitAsync(order, Text("plain"), order));
         Assert.Contains("has no schema id", refused.Message);
         await CommitAsync(order);
-        await Site.Client.UntilCompleteAsync("billing-1");
+        await Site.Server.SettleAsync();
         Assert.Equal(Oslo, await Site.RunAsync("consume t --decode"));
 
         async Task CommitAsync(params byte[][] values)

@@ -100,7 +100,8 @@ public sealed class RegistryClusterTests : IAsyncLifetime
         Assert.DoesNotContain(reads, read => read.IsCompletedSuccessfully && CodeOf(read.Result) != 50004);
         _cluster.Nodes[paused].ResumeDisk();
         Assert.All(await Task.WhenAll(reads), read => Assert.True(CodeOf(read) == 50004 || (int?)read["id"] == id, read.ToJsonString()));
-        await Wait.UntilAsync(async () => await _rest[paused].CodeAsync($"GET /schemas/ids/{id}") == 200);
+        await _cluster.SettleAsync();
+        Assert.Equal(200, await _rest[paused].CodeAsync($"GET /schemas/ids/{id}"));
     }
 
     [HeavyFact]
@@ -130,8 +131,7 @@ public sealed class RegistryClusterTests : IAsyncLifetime
     /// <summary>The controller's index in the lists of nodes.</summary>
     private async Task<int> ControllerAsync()
     {
-        int id = 0;
-        await Wait.UntilAsync(() => (id = _cluster.Nodes[0].Broker!.Controller.Value) > 0);
-        return id - 1;
+        await _cluster.SettleAsync();
+        return _cluster.Nodes[0].Broker!.Controller.Value - 1;
     }
 }

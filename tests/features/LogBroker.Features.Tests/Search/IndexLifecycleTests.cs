@@ -198,6 +198,7 @@ public sealed class IndexLifecycleTests : IAsyncLifetime
         await Wait.UntilAsync(() => Directory.GetDirectories(cluster.DirectoryPath!).All(
             node => Directory.GetFiles(Path.Combine(node, "topics"), "*.words", SearchOption.AllDirectories).Length > 0));
 
+        await cluster.SettleAsync();
         await cluster.Nodes[(await client.Cluster.GetMetadataAsync([topic])).Topics[0].Partitions[0].LeaderNodeId - 1].KillAsync();
         await client.UntilIndexedAsync(topic);
         Assert.Equal([(0, 77)], (await client.FindAsync(topic, "a77")).Matches);
@@ -210,6 +211,7 @@ public sealed class IndexLifecycleTests : IAsyncLifetime
         await using LogBrokerClient client = cluster.CreateClient();
         string topic = await client.CreateAsync("reset", 1, "search.index=true");
         await client.WriteAsync(topic, Enumerable.Range(0, 1_000).Select(i => Text($"a{i} {i,60}")));
+        await cluster.SettleAsync();
         int follower = ((await client.Cluster.GetMetadataAsync([topic])).Topics[0].Partitions[0].LeaderNodeId % 3) + 1;
         string topics = Path.Combine(Directory.GetDirectories(cluster.DirectoryPath!).Order().ElementAt(follower - 1), "topics");
         long[] Starts() =>

@@ -112,6 +112,7 @@ public sealed class NewestFirstTests(SearchedBroker broker) : IClassFixture<Sear
         await using LogBrokerClient client = cluster.CreateClient();
         string topic = await client.CreateAsync("moved", 1);
         await client.WriteAsync(topic, Enumerable.Range(0, 2_000).Select(i => Text($"{i,200}")), batchBytes: 8_192);
+        await cluster.SettleAsync();
         int leader = (await client.Cluster.GetMetadataAsync([topic])).Topics[0].Partitions[0].LeaderNodeId;
 
         var offsets = new List<int>();

@@ -129,7 +129,7 @@ public sealed class SearchIndexTests(SearchedBroker broker) : IClassFixture<Sear
             await (commits ? transaction.CommitAsync() : transaction.AbortAsync());
         }
 
-        await Client.UntilCompleteAsync("indexed");
+        await broker.Server.SettleAsync();
         await Client.WriteAsync(topic, Enumerable.Range(0, 500).Select(i => Text($"filler {i}")));
         await Client.UntilIndexedAsync(topic);
         Assert.Equal([(0, 2)], (await Client.FindAsync(topic, "rare")).Matches);

@@ -164,6 +164,7 @@ public sealed class SearchTests(SearchedBroker broker) : IClassFixture<SearchedB
         await using LogBrokerTestServer cluster = await LogBrokerTestServer.StartAsync(new LogBrokerTestServerOptions { Nodes = 3 });
         await using LogBrokerClient client = cluster.CreateClient();
         string topic = await FillAsync(client, "moved", 1, 2 * ManyRecords, Large);
+        await cluster.SettleAsync();
         int nextLeader = ((await client.Cluster.GetMetadataAsync([topic])).Topics[0].Partitions[0].LeaderNodeId % 3) + 1;
 
         var offsets = new List<int>();

@@ -19,7 +19,7 @@ public sealed class TransactionListTests
             await using Transaction transaction = await producer.BeginAsync();
         }
 
-        await cluster.UntilReadyAsync();
+        await cluster.SettleAsync();
         await cluster.Nodes[2].KillAsync();
         Assert.Equal(ids, (await client.Transactions.ListAsync()).Select(t => t.TransactionalId));
 

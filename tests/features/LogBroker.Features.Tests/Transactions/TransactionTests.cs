@@ -37,7 +37,7 @@ public sealed class TransactionTests : IAsyncLifetime
         await using Transaction transaction = await OpenAsync(producer, "committed");
         await transaction.EnqueueAsync("b", "key", "committed too");
         await transaction.CommitAsync();
-        await _client.UntilCompleteAsync("id");
+        await _broker.SettleAsync();
         Assert.Equal(["committed"], await ValuesAsync("a"));
         Assert.Equal(["committed too"], await ValuesAsync("b"));
         Assert.Equal("aborted\ncommitted\n", (await RunAsync("consume", "a", "--isolation", "uncommitted")).MustSucceed().Output);
@@ -51,7 +51,7 @@ public sealed class TransactionTests : IAsyncLifetime
         await using Transaction lost = await OpenAsync(old, "old");
         await using TransactionalProducer successor = _client.CreateTransactionalProducer("id");
         await (await OpenAsync(successor, "new")).CommitAsync();
-        await _client.UntilCompleteAsync("id");
+        await _broker.SettleAsync();
         await Assert.ThrowsAsync<ProducerFencedException>(() => lost.CommitAsync());
         await Assert.ThrowsAsync<ProducerFencedException>(() => old.BeginAsync().AsTask());
         Assert.Equal(["new"], await ValuesAsync("a"));
@@ -84,7 +84,7 @@ public sealed class TransactionTests : IAsyncLifetime
         });
         Assert.False((await Assert.ThrowsAsync<TransactionAbortedException>(() => failed.CommitAsync())).IsRetriable);
         await (await OpenAsync(producer, "next")).CommitAsync();
-        await _client.UntilCompleteAsync("id");
+        await _broker.SettleAsync();
         Assert.Equal(["next"], await ValuesAsync("a"));
     }
 

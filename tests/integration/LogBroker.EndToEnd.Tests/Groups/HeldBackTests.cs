@@ -38,7 +38,9 @@ public sealed class HeldBackTests
         Assert.Contains("write @7", await refused.Content.ReadAsStringAsync());
 
         await open.CommitAsync();
-        await Wait.UntilAsync(async () => await client.Groups.GetLagAsync("held") is { Records: 5, HeldBack: 0 });
+        await Settling.SettleAsync([server.GrpcAddress]);
+        GroupLag lag = await client.Groups.GetLagAsync("held");
+        Assert.Equal((5, 0), (lag.Records, lag.HeldBack));
     }
 
     private static async Task<string> TrendsAsync(HttpClient http) => string.Join(

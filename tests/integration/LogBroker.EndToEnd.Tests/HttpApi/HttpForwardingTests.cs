@@ -53,7 +53,7 @@ public sealed class HttpForwardingTests : IAsyncLifetime
     public async Task The_leader_checks_and_audits_the_principal_and_address_of_the_caller()
     {
         LogBrokerClient admin = _admin!;
-        await Wait.UntilAsync(async () => (await admin.Cluster.GetStatusAsync()).IsHealthy);
+        await SettleAsync();
         await admin.Topics.CreateAsync("orders", spec =>
         {
             spec.Partitions = 1;
@@ -70,7 +70,8 @@ public sealed class HttpForwardingTests : IAsyncLifetime
         using HttpCaller byPassword = new HttpCaller(other.HttpAddress, Tls(), CallerAddress)
             .With("Authorization", SecuredServer.Basic("shop"));
         using var atHome = new HttpCaller(other.HttpAddress, Tls(_authority.Issue("shop")), Home);
-        await Wait.UntilAsync(async () => (await byPassword.GetAsync("topics/orders/records")).Status == 200);
+        await SettleAsync();
+        Assert.Equal(200, (await byPassword.GetAsync("topics/orders/records")).Status);
 
         await byCertificate.WriteAsync("orders", "a");
         await byPassword.WriteAsync("orders", "b");
@@ -106,7 +107,7 @@ public sealed class HttpForwardingTests : IAsyncLifetime
     public async Task The_groups_of_a_token_reach_the_controller_and_the_leaders_but_a_DENY_needs_the_same_claim_everywhere()
     {
         LogBrokerClient admin = _admin!;
-        await Wait.UntilAsync(async () => (await admin.Cluster.GetStatusAsync()).IsHealthy);
+        await SettleAsync();
         var rule = new AccessRule("Group:shop", AccessOperation.All, AccessResource.Topic, "shop.") { Pattern = AccessPattern.Prefixed };
         await admin.Access.CreateRulesAsync([rule]);
         var refusal = await Assert.ThrowsAnyAsync<LogBrokerException>(
@@ -122,10 +123,17 @@ public sealed class HttpForwardingTests : IAsyncLifetime
 
             Assert.Equal(KafkaError.TopicAuthorizationFailed, await CreateAsync(node, _provider.Token("ann"), $"shop.{index}"));
             Assert.Equal(KafkaError.None, await CreateAsync(node, member, $"shop.{index}"));
-            await Wait.UntilAsync(async () => (await http.GetAsync($"topics/shop.{index}/records")).Status == 200);
+            await SettleAsync();
+            Assert.Equal(200, (await http.GetAsync($"topics/shop.{index}/records")).Status);
             await http.WriteAsync($"shop.{index}", "a", $"?partition={index}");
             Assert.Equal("a", (await http.GetAsync($"topics/shop.{index}/records")).Values);
         }
+    }
+
+    private Task SettleAsync()
+    {
+        X509Certificate2 admin = _authority.Issue("admin");
+        return Settling.SettleAsync(_nodes.Select(node => node.GrpcAddress), tls: () => Tls(admin));
     }
 
     private async Task<KafkaError> CreateAsync(ServerProcess node, string token, string topic)

@@ -39,7 +39,7 @@ public sealed class SafeToStopTests
         Assert.Equal((int)ExitCode.NotFound, (await cluster.RunAsync("cluster safe-to-stop 7")).ExitCode);
 
         await cluster.KillAsync(2);
-        await cluster.UntilAsync(0, response => response.Brokers.Length == 2);
+        await cluster.SettleAsync();
         CliRun refused = await cluster.RunAsync("cluster safe-to-stop 1 -o json");
         Assert.Equal((int)ExitCode.CheckWarning, refused.ExitCode);
         Assert.Contains("__cluster_metadata/0", refused.Output, StringComparison.Ordinal);
@@ -58,7 +58,7 @@ public sealed class SafeToStopTests
     {
         await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync();
         await cluster.KillAsync(2);
-        await cluster.UntilAsync(0, response => response.Brokers.Length == 2);
+        await cluster.SettleAsync();
         await using var hook = ProgramRun.Start(ServerProcess.ProgramPath, ["pre-stop", "--http", cluster.Nodes[0]!.HttpAddress]);
         await Wait.UntilAsync(() => AreAllPeersWaitingAsync(cluster.Nodes[1]!));
         Assert.False(await AreAllPeersWaitingAsync(cluster.Nodes[0]!));
@@ -77,7 +77,8 @@ public sealed class SafeToStopTests
         await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync("--node:stoptimeout", "60s");
         (await cluster.RunAsync("topic create scans -p 1 -r 1")).MustSucceed();
         (await cluster.RunAsync("produce scans", string.Join('\n', Enumerable.Repeat(new string('x', 900_000), 4)))).MustSucceed();
-        var metadata = await cluster.UntilAsync(0, response => response.Topics[0].Partitions is [{ LeaderId: > 0 }], "scans");
+        await cluster.SettleAsync();
+        var metadata = await cluster.MetadataAsync(0, "scans");
         int leaving = metadata.Topics[0].Partitions[0].LeaderId - 1;
         int staying = (leaving + 1) % 3;
         using var http = new HttpClient();
@@ -114,7 +115,7 @@ public sealed class SafeToStopTests
     {
         await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync();
         await cluster.KillAsync(2);
-        await cluster.UntilAsync(0, response => response.Brokers.Length == 2);
+        await cluster.SettleAsync();
         string[] preStop = ["pre-stop", "--http", cluster.Nodes[0]!.HttpAddress];
         async Task<ProgramRun> StartWaitingHookAsync()
         {

@@ -42,6 +42,7 @@ public sealed class AddressTests
         string[] kafka = [.. cluster.Nodes.Select(node => node!.Ready.Fields["kafka.out"])];
         await using var client = new LogBrokerClient(grpc[0]);
         await client.Topics.CreateAsync("t", topic => topic.Partitions = 3);
+        await cluster.SettleAsync();
         Assert.Equal(grpc, (await client.Cluster.GetMetadataAsync()).Nodes.Select(node => node.Address));
 
         await using KafkaConnection connection = await KafkaConnection.OpenAsync(kafka[0]);

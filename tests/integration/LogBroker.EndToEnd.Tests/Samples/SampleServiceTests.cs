@@ -66,6 +66,7 @@ public sealed class SampleServiceTests : IAsyncLifetime
             producer.CommitTransaction();
         }
 
+        await Settling.SettleAsync([_server.GrpcAddress]);
         await using var client = new Client.LogBrokerClient(_server.GrpcAddress);
         await (await client.Groups.PlanResetAsync("done", Client.Position.At(1), ["orders"])).ApplyAsync();
         await (await client.Groups.PlanResetAsync("late", Client.Position.At(0), ["orders"])).ApplyAsync();

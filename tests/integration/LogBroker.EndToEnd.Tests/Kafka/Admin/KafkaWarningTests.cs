@@ -15,8 +15,9 @@ public sealed class KafkaWarningTests
         await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync();
         var creation = new CreateTopicsRequest { Topics = [new() { Name = "orders", NumPartitions = 3, ReplicationFactor = 2 }] };
         await cluster.CreateAsync(0, creation);
+        await cluster.SettleAsync();
         int at = (await cluster.MetadataAsync(0)).ControllerId % 3;
-        await cluster.UntilAsync(at, metadata => metadata.Topics[0].Partitions is [{ ReplicaNodes.Length: 3 }, _, _], "orders");
+        Assert.True((await cluster.MetadataAsync(at, "orders")).Topics[0].Partitions is [{ ReplicaNodes.Length: 3 }, _, _]);
 
         int[][] replicas = [[1, 2], [2, 3], [1]];
         var reassignment = new AlterPartitionReassignmentsRequest

@@ -25,10 +25,7 @@ internal sealed class ThreeKafkaNodes : IAsyncDisposable
         try
         {
             await Task.WhenAll(cluster.StartAsync(0), cluster.StartAsync(1), cluster.StartAsync(2));
-
-            // A node lists itself even before it has registered, so two nodes must be checked to know that all have.
-            await Wait.UntilAsync(() => cluster.ListsAllNodesAsync(0));
-            await Wait.UntilAsync(() => cluster.ListsAllNodesAsync(1));
+            await cluster.SettleAsync();
             return cluster;
         }
         catch
@@ -47,6 +44,9 @@ internal sealed class ThreeKafkaNodes : IAsyncDisposable
             ["--cluster", peers, "--node-id", $"{at + 1}", .. Flags],
             new Dictionary<string, string> { ["LOGBROKER__Node__Rack"] = $"rack-{at + 1}" });
     }
+
+    /// <summary>Waits until the running nodes have settled; see <see cref="Settling"/>.</summary>
+    public Task SettleAsync() => Settling.SettleAsync(Servers.Split(','));
 
     /// <summary>Gives a node another peer address in the list of the nodes that start from now on, and returns it.</summary>
     public string Move(int at) => $"127.0.0.1:{_ports.Numbers[_peerPorts[at] = (_peerPorts[at] + 3) % 6]}";
@@ -110,18 +110,5 @@ internal sealed class ThreeKafkaNodes : IAsyncDisposable
 
         _ports.Dispose();
         _directory.Dispose();
-    }
-
-    private async Task<bool> ListsAllNodesAsync(int at)
-    {
-        try
-        {
-            return (await MetadataAsync(at)).Brokers.Length == 3;
-        }
-        catch (EndOfStreamException)
-        {
-            // A node closes the connection if it has not caught up within two seconds. Bootstrap can take longer on a busy machine.
-            return false;
-        }
     }
 }

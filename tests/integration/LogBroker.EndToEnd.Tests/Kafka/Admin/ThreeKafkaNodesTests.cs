@@ -82,12 +82,10 @@ public sealed class ThreeKafkaNodesTests
         MetadataResponse moved = await cluster.UntilAsync(0, a => a.Topics[0].Partitions is [{ LeaderId: 1 or 2 }], "t");
         int leader = moved.Topics[0].Partitions[0].LeaderId;
         int other = leader == 1 ? 1 : 0;
-
-        // The metadata names a leader before it serves, and each node learns of it by itself.
-        ProduceRequest produce = Requests.Produce("t", TestBatches.Of(1));
-        await Wait.UntilAsync(async () =>
-            (await cluster.RequestAsync<ProduceResponse>(leader - 1, produce, 12)).Responses[0].PartitionResponses[0].ErrorCode == 0);
-        await cluster.UntilAsync(other, a => a.Topics[0].Partitions is [var partition] && partition.LeaderId == leader, "t");
+        await cluster.SettleAsync();
+        Assert.Equal(leader, (await cluster.MetadataAsync(other, "t")).Topics[0].Partitions[0].LeaderId);
+        ProduceResponse written = await cluster.RequestAsync<ProduceResponse>(leader - 1, Requests.Produce("t", TestBatches.Of(1)), 12);
+        Assert.Equal(0, written.Responses[0].PartitionResponses[0].ErrorCode);
         ElectLeadersResponse elected = await cluster.RequestAsync<ElectLeadersResponse>(
             other,
             new ElectLeadersRequest { TopicPartitions = [new ElectLeadersRequest.ElectedTopic { Topic = "t", Partitions = [0] }] },

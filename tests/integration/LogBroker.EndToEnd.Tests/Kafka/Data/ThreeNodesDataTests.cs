@@ -56,8 +56,9 @@ public sealed class ThreeNodesDataTests
         int epoch = await CreateAsync(cluster, leader: 3);
         await cluster.RequestAsync<ProduceResponse>(2, Requests.Produce(Topic, TestBatches.Of(5)), 12);
         await cluster.KillAsync(2);
-        MetadataResponse now = await cluster.UntilAsync(0, a => a.Topics[0].Partitions is [{ LeaderId: 1 or 2 }], Topic);
-        MetadataResponse.MetadataResponsePartition partition = now.Topics[0].Partitions[0];
+        await cluster.SettleAsync();
+        MetadataResponse.MetadataResponsePartition partition = Assert.Single((await cluster.MetadataAsync(0, Topic)).Topics[0].Partitions);
+        Assert.InRange(partition.LeaderId, 1, 2);
         Assert.True(partition.LeaderEpoch > epoch);
         var requested = new OffsetForLeaderEpochRequest.OffsetForLeaderPartition
         {
@@ -68,14 +69,8 @@ public sealed class ThreeNodesDataTests
         {
             Topics = [new OffsetForLeaderEpochRequest.OffsetForLeaderTopic { Topic = Topic, Partitions = [requested] }],
         };
-        OffsetForLeaderEpochResponse.EpochEndOffset end = default!;
-        await Wait.UntilAsync(async () =>
-        {
-            OffsetForLeaderEpochResponse response = await cluster.RequestAsync<OffsetForLeaderEpochResponse>(
-                partition.LeaderId - 1, request, 4);
-            end = response.Topics[0].Partitions[0];
-            return end.ErrorCode != 6; // it has just been elected
-        });
+        var response = await cluster.RequestAsync<OffsetForLeaderEpochResponse>(partition.LeaderId - 1, request, 4);
+        OffsetForLeaderEpochResponse.EpochEndOffset end = response.Topics[0].Partitions[0];
         Assert.Equal((0, epoch, 5L), ((int)end.ErrorCode, end.LeaderEpoch, end.EndOffset));
     }
 
@@ -98,6 +93,7 @@ public sealed class ThreeNodesDataTests
             ],
         };
         await cluster.CreateAsync(0, request);
+        await cluster.SettleAsync();
         int epoch = 0;
         for (int at = 0; at < 3; at++)
         {

@@ -64,8 +64,9 @@ public sealed class ShareFailoverTests : IAsyncLifetime
         Assert.Equal(before.MemberEpoch, (await member.HeartbeatAsync([Topic])).MemberEpoch);
 
         await Wait.UntilAsync(async () => await member.OffsetsAsync() == "jobs/0 from 2, lag 4");
-        MetadataResponse now = await _cluster.UntilAsync(
-            Other - 1, m => m.Topics[0].Partitions[0].LeaderId is > 0 and var id && id != _leader, Topic);
+        await _cluster.SettleAsync();
+        MetadataResponse now = await _cluster.MetadataAsync(Other - 1, Topic);
+        Assert.NotEqual(_leader, now.Topics[0].Partitions[0].LeaderId);
         await using ShareClient after = await ConnectAsync(now.Topics[0].Partitions[0].LeaderId);
         after.Id = before.Id;
         Assert.Equal(122, await after.AcknowledgeAsync(before.SessionEpoch, isRenewAck: false));
