@@ -122,7 +122,7 @@ public sealed class ThreeNodesTests
         {
             int leader = cluster.WaitForLeader(Orders);
             ClusterDescription described = cluster.Call(leader, b => b.DescribeProgress(Orders.Topic, CancellationToken.None));
-            return described.Partitions.Single(p => p.Name == Orders).Progress.Count(r => r.IsReadmitted && r.IsInSync) == 3;
+            return described.Partitions.Single(p => p.Name == Orders).Progress.Count(r => r.HasVotingRights && r.IsInSync) == 3;
         });
         Assert.True(cluster.ReplicaOf(wiped, Orders).HasVotingRights);
 
