@@ -99,11 +99,7 @@ internal sealed partial class Simulation
 
         for (int i = 0; i < _swarm.TableReaders; i++)
         {
-            _tableReaders.Add(new TableReader(_clients, AnyTable)
-            {
-                TrimmedUpto = _changes.TrimmedUpto,
-                MayMissDeletions = p => !_changes.Tables.Contains(p),
-            });
+            _tableReaders.Add(new TableReader(_clients, AnyTable) { TrimmedUpto = _changes.TrimmedUpto });
         }
 
         _conditionals.ForEach(c => c.Begin());

@@ -22,9 +22,6 @@ internal sealed class TableReader(Clients clients, Func<TopicPartition> anyParti
     /// <summary>The highest offset that a requested trim can have reached.</summary>
     public Func<TopicPartition, Offset> TrimmedUpto { get; set; } = _ => Offset.Zero;
 
-    /// <summary>True if compaction drops tombstones during the run. As in Kafka, a replica down for longer may miss a delete.</summary>
-    public Func<TopicPartition, bool> MayMissDeletions { get; set; } = _ => false;
-
     /// <summary>Responses so far.</summary>
     public long Responses { get; private set; }
 
@@ -257,29 +254,14 @@ internal sealed class TableReader(Clients clients, Func<TopicPartition> anyParti
         }
 
         bool isTrimmed = !shown.IsFound && due!.Value.Offset < TrimmedUpto(name);
-        bool isMissedDeletion = shown.IsFound && due is { Value: null } && MayMissDeletions(name)
-            && Known(fold, key, shown);
-        isMissedDeletion |= due is { } lacking && clients.Cluster.Checks.Find(name)!.Compaction!.WasSuperseded(key, lacking.Offset);
+        bool isSuperseded = due is { } lacking && clients.Cluster.Checks.Find(name)!.Compaction!.WasSuperseded(key, lacking.Offset);
         string at = shown.IsFound ? $"the record at {shown.Offset}" : "nothing";
         Require(
-            isTrimmed || isMissedDeletion,
+            isTrimmed || isSuperseded,
             name,
             to,
             $"key {Convert.ToHexString(key)} is shown as {at} up to {applied}, the newest is at {due?.Offset}"
             + (due is { Value: null } ? ", a tombstone" : ""));
-    }
-
-    private static bool Known(SimFold fold, byte[] key, TableRecord shown)
-    {
-        foreach (SimVersion version in fold.History(key))
-        {
-            if (version.Offset.Value == shown.Offset && version.Value is { } value && shown.Value.Span.SequenceEqual(value))
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 
     private void Require(bool holds, TopicPartition name, NodeId node, string what)

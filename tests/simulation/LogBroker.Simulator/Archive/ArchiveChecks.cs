@@ -18,7 +18,7 @@ internal sealed class ArchiveChecks
     private readonly HashSet<PartitionId> _recorded = [];
     private readonly Dictionary<PartitionId, (int Changes, Offset Start, Offset End)> _covered = [];
 
-    public ArchiveChecks(SimCluster cluster, SimObjectStore store, TopicChanges topics, bool mayMissTombstones)
+    public ArchiveChecks(SimCluster cluster, SimObjectStore store, TopicChanges topics)
     {
         (_cluster, _store, _topics) = (cluster, store, topics);
         store.Sent = CheckSent;
@@ -28,7 +28,7 @@ internal sealed class ArchiveChecks
                 && PartitionOf(key) is { Compaction: not null } partition && !IsDeleted(partition)
                 && !TopicName.IsInternal(partition.Name.Topic) && !key.EndsWith(ArchiveKeys.OtherHistoryName, StringComparison.Ordinal))
             {
-                CheckBackup(partition, key[..(key.LastIndexOf('/') + 1)], mayMissTombstones);
+                CheckBackup(partition, key[..(key.LastIndexOf('/') + 1)]);
             }
         };
         Probe();
@@ -141,7 +141,7 @@ internal sealed class ArchiveChecks
     }
 
     /// <summary>A complete backup has, for each key, the record that was the newest at the backup's end.</summary>
-    private void CheckBackup(SimPartition partition, string prefix, bool mayMissTombstones)
+    private void CheckBackup(SimPartition partition, string prefix)
     {
         var store = new SimObjectStore { Objects = _store.Objects };
         StoredObject[] listing = [.. store.List(prefix, default).Result];
@@ -168,7 +168,7 @@ internal sealed class ArchiveChecks
             bool isThere = newest.TryGetValue(Convert.ToHexString(key), out LogRecord found);
             bool mayBeGone = due is not { Value: not null } version || version.Offset < _topics.TrimmedUpto(partition.Name);
             Require(
-                isThere ? found.Offset == due?.Offset || (mayBeGone && mayMissTombstones) : mayBeGone, "BackupIsFold",
+                isThere ? found.Offset == due?.Offset : mayBeGone, "BackupIsFold",
                 $"{prefix} up to {chain.End} has {(isThere ? found.Offset : "nothing")} for a key whose newest record is {due?.Offset}");
         }
 

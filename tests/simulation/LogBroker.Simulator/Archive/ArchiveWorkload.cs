@@ -27,8 +27,7 @@ internal sealed class ArchiveWorkload
         _store = new SimObjectStore(Cluster.Scheduler, _random.Fork()) { CanBeUnmounted = _mix.IsDirectory, Refuses = (_, _) => _isDown };
         Cluster.Settings = Cluster.Settings with { Archive = _mix.Settings with { Url = _store.Url, OpenStore = () => _store } };
         _operator = new ArchiveOperator(clients);
-        bool mayMissTombstones = clients.Swarm.DamagesAtRest || clients.Swarm.Membership is not null;
-        Checks = new ArchiveChecks(Cluster, _store, topics, mayMissTombstones) { KeptIds = _operator.KeptIds };
+        Checks = new ArchiveChecks(Cluster, _store, topics) { KeptIds = _operator.KeptIds };
     }
 
     public ArchiveChecks Checks { get; }
