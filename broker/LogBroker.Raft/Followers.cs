@@ -146,7 +146,7 @@ internal sealed class Followers
 
         if (!fetch.HasVotingRights)
         {
-            peer.AwaitReadmission(BeginLeadershipCheck(), highWatermark);
+            peer.AwaitVotingRights(BeginLeadershipCheck(), highWatermark);
             if (peer.IsVoter)
             {
                 _newestDirectoryCheck = LeadershipCheck;

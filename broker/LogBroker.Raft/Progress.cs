@@ -144,7 +144,7 @@ public sealed class Progress(NodeId voter)
     /// Sets the leadership check from which echoes count for its readmission. Only those echoes prove that the others have moved past
     /// everything that the lost data directory knew (R24).
     /// </summary>
-    internal void AwaitReadmission(long round, Offset highWatermark)
+    internal void AwaitVotingRights(long round, Offset highWatermark)
     {
         VotingRightsCheck = round;
         CatchUpOffset = highWatermark;

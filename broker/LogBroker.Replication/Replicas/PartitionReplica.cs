@@ -536,7 +536,7 @@ public sealed class PartitionReplica
 
             if (ready.StoreVotingRights && Log.CloseReason is not AbandonedLog)
             {
-                _vote.StoreReadmission();
+                _vote.StoreVotingRights();
             }
 
             if (ready.AppendMarker is { } marker)

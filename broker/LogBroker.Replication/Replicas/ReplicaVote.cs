@@ -17,7 +17,7 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
     /// <summary>
     /// Stores the voting rights that the leader granted, together with any producer state that the local log cannot provide.
     /// </summary>
-    public void StoreReadmission()
+    public void StoreVotingRights()
     {
         var batch = new StateBatch();
         _written = _written with { HasVotingRights = true };

@@ -16,7 +16,7 @@ public sealed class VisibleTypesTests
             nameof(AccessOperation), nameof(AccessPattern), nameof(AccessPermission), nameof(AccessResource), nameof(AccessRule),
             nameof(AccessRuleFilter), nameof(QuotaEntity), nameof(QuotaKeys), nameof(PrefixLimits),
             nameof(ReferencedSchema), nameof(ResolvedSchema), nameof(SchemaCompatibility), nameof(SchemaDefinition), nameof(SchemaFormat),
-            nameof(SchemaId), nameof(SchemaMode), nameof(SchemaVersion), nameof(StoredSchema), nameof(SubjectReference),
+            nameof(SchemaMode), nameof(SchemaVersion), nameof(StoredSchema), nameof(SubjectReference),
             nameof(SubjectSettings), nameof(SubjectSummary),
         ];
         Assert.Equal(shown.Order(), VisibleBeside(typeof(ErrorCode)).Order());
