@@ -96,7 +96,6 @@ other_changes() {
   type_section "A full machine"
   type_section "A new rack"
   ! placements | tr ' ' '\n' | grep -v 5 || fail "partitions on these nodes have no replica in the new rack"
-  type_section "Before you replace or remove a machine"
   type_section "Removing a machine"
   until_healthy
   orders_are_there "after the changes"
