@@ -65,12 +65,14 @@ public sealed class OperationTests(Chromium browser, SecuredCluster cluster)
     [HeavyFact]
     public async Task A_reassignment_is_throttled_planned_followed_and_cancelled()
     {
-        await cluster.StartAsync();
-        await cluster.Admin.Topics.CreateAsync("photos", spec => (spec.Partitions, spec.ReplicationFactor) = (1, 1), false, Cancellation);
-        await Shop.WriteAsync(cluster.Admin, "photos", 1, Enumerable.Range(0, 100).Select(_ => new ProducerRecord(Noise())));
-        int from = (await cluster.Admin.Topics.GetAsync("photos", Cancellation)).Partitions[0].LeaderNodeId;
+        // The page also lists moves that have ended, and other tests leave some in the shared cluster.
+        await using var own = new SecuredCluster();
+        await own.StartAsync();
+        await own.Admin.Topics.CreateAsync("photos", spec => (spec.Partitions, spec.ReplicationFactor) = (1, 1), false, Cancellation);
+        await Shop.WriteAsync(own.Admin, "photos", 1, Enumerable.Range(0, 100).Select(_ => new ProducerRecord(Noise())));
+        int from = (await own.Admin.Topics.GetAsync("photos", Cancellation)).Partitions[0].LeaderNodeId;
         int to = (from % 3) + 1;
-        await using TwoUsers users = await TwoUsers.OpenAsync(browser, cluster, "/console/reassignments");
+        await using TwoUsers users = await TwoUsers.OpenAsync(browser, own, "/console/reassignments");
         await users.Admin.SeesAsync("No partition is moving");
         await users.Admin.CheckLayoutAsync("reassignments-none");
         await users.DoAsync(
@@ -94,18 +96,18 @@ public sealed class OperationTests(Chromium browser, SecuredCluster cluster)
             $"Stays on nodesphotos/0{from}", "Stop moving", "Alter the cluster", "cancelled the moves of photos/0");
         await Expect(users.Admin.TableRow("Cancelled")).ToContainTextAsync("photos/0");
 
-        await cluster.Admin.Cluster.ThrottleMovesAsync(0, Cancellation);
+        await own.Admin.Cluster.ThrottleMovesAsync(0, Cancellation);
         await PlanMoveAsync(users.Admin);
         await users.Admin.Button("Start moving").ClickAsync();
         await Expect(users.Admin.TableRow("Done")).ToContainTextAsync("photos/0");
-        Assert.Equal([to], (await cluster.Admin.Topics.GetAsync("photos", Cancellation)).Partitions[0].ReplicaNodeIds);
+        Assert.Equal([to], (await own.Admin.Topics.GetAsync("photos", Cancellation)).Partitions[0].ReplicaNodeIds);
 
         await users.Admin.Button("Plan a reassignment").ClickAsync();
         await users.Admin.Field("Topic").FillAsync("photos");
         await users.Admin.EnterAsync("Replicas", "3");
         await users.Admin.Button("Start moving").ClickAsync();
-        await Wait.UntilAsync(async () => (await cluster.Admin.Topics.GetAsync("photos")).ReplicationFactor == 3
-            && (await cluster.Admin.Cluster.ListMovesAsync()).IsAtRest);
+        await Wait.UntilAsync(async () => (await own.Admin.Topics.GetAsync("photos")).ReplicationFactor == 3
+            && (await own.Admin.Cluster.ListMovesAsync()).IsAtRest);
     }
 
     [HeavyFact]
