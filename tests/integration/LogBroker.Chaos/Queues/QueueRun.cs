@@ -121,17 +121,24 @@ internal sealed class QueueRun(ChaosCluster cluster, LogBrokerClient client, Job
         }
     }
 
+    /// <summary>The deadline is for each decrease of the backlog, because a slow machine builds a larger one during the kills.</summary>
     public async Task<QueueRecordCounts> DrainAsync(CancellationToken stop)
     {
         QueueDescription? queue = null;
-        async Task<bool> IsDrainedAsync()
+        long backlog = long.MaxValue;
+        async Task<bool> HasShrunkAsync()
         {
             RequireRunning();
             queue = await client.Queues.DescribeAsync(Name, stop);
-            return queue is { IsComplete: true, Total.Unfinished: 0 } && queue.Partitions.Sum(p => p.End) >= _produced;
+            return queue.IsComplete && queue.Total.Unfinished < backlog && queue.Partitions.Sum(p => p.End) >= _produced;
         }
 
-        await Wait.UntilAsync(IsDrainedAsync, Deadline, () => $"the queue is empty:\n{string.Join('\n', queue!.Partitions)}");
+        while (backlog > 0)
+        {
+            await Wait.UntilAsync(HasShrunkAsync, Deadline, () => $"the backlog shrinks:\n{string.Join('\n', queue!.Partitions)}");
+            backlog = queue!.Total.Unfinished;
+        }
+
         await workers.DisposeAsync();
         return queue!.Total;
     }
