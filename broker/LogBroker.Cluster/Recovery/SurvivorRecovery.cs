@@ -172,9 +172,12 @@ internal sealed class SurvivorRecovery(
     private async Task<SurvivingLogs> LoadStoredLogs(RecoveryDecision decision)
     {
         // The node whose metadata log continues may have appended to it before a crash, so it reads only up to the old end.
-        var limit = new Offset(decision.Partitions[0].Source == self.Id.Value ? decision.Change() : long.MaxValue);
-        SurvivingLogs Open() => new(self, logs, directory, limit, decision.Partitions.Select(partition => partition.Partition()));
-        SurvivingLogs surviving = Open();
+        var whole = new Offset(long.MaxValue);
+        Offset limit = decision.Partitions[0].Source == self.Id.Value ? new Offset(decision.Change()) : whole;
+        SurvivingLogs Open(Offset end) => new(self, logs, directory, end, decision.Partitions.Select(partition => partition.Partition()));
+
+        // A log that the store replaces may have other batches, so that the store's end is inside one of them.
+        SurvivingLogs surviving = Open(decision.Partitions[0].Stored is null ? limit : whole);
         try
         {
             foreach (RecoveryDecision.Types.Partition partition in decision.Partitions.Where(partition => partition.Stored is not null))
@@ -182,7 +185,7 @@ internal sealed class SurvivorRecovery(
                 await new StoredLogLoader(self, logs, store, surviving, decision).Replace(partition);
                 if (partition.Partition() == MetadataPartition.PartitionId)
                 {
-                    surviving = Open(); // the other partitions may be known only to the new metadata
+                    surviving = Open(limit); // the other partitions may be known only to the new metadata
                 }
             }
         }

@@ -364,6 +364,7 @@ public sealed class FoundBugTests
     [InlineData("every-factor", 933815UL)] // a compacted log that outlived its deletion was copied again, which the checker took for a loss
     [InlineData("every-factor", 950488UL)] // a truncation at damage needed an earlier batch without a copy, and was tried again for ever
     [InlineData("every-factor", 952267UL)] // a replica stored a start after missing records that were never committed
+    [InlineData("every-factor", 264749840UL)] // a recovery read the metadata log that the store replaces up to the middle of a batch
     public void SeedsThatOnceFoundABugNowPass(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch
