@@ -27,7 +27,7 @@ internal sealed class IndexWorkload(Clients clients, Func<IReadOnlyList<TopicPar
     /// From now on, look-ups leave an archive's tiny cache alone. Each holds a download for seconds, so they would take nearly all of it
     /// from the readers and queues whose progress is checked (A10).
     /// </summary>
-    public void Heal() => _skipsArchive = clients.Swarm.Archive?.Settings.CacheBytesMax == ArchiveMix.TinyCacheBytes;
+    public void Heal() => _skipsArchive = clients.Swarm.Archive is { HasTinyCache: true };
 
     public void Add(ReadOnlySpan<byte> batches, IndexBuilder builder)
     {

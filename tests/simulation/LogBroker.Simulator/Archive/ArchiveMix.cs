@@ -5,8 +5,7 @@ namespace LogBroker.Simulator;
 /// <summary>The archive of a seed, and how its store misbehaves. Objects, blocks and the cache are tiny. Immutable.</summary>
 internal sealed record ArchiveMix
 {
-    /// <summary>A cache with room for only a few downloads.</summary>
-    public const int TinyCacheBytes = 64_000;
+    private const int TinyCacheBytes = 64_000;
 
     public required ArchiveSettings Settings { get; init; }
 
@@ -28,6 +27,9 @@ internal sealed record ArchiveMix
 
     /// <summary>The fraction of uploads that a pause of some node follows at once.</summary>
     public double AimedFaults { get; init; }
+
+    /// <summary>True if the cache has room for only a few downloads.</summary>
+    public bool HasTinyCache => Settings.CacheBytesMax == TinyCacheBytes;
 
     /// <summary>An archive on top of one of the other fault mixes. Compacted topics get backups instead.</summary>
     public static Swarm Of(ulong seed)

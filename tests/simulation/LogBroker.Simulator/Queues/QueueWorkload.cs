@@ -24,6 +24,9 @@ internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
 
     private SimCluster Cluster => clients.Cluster;
 
+    private IEnumerable<CommittedQueuePartition> Partitions =>
+        topics.Partitions.Append(Jobs).Where(name => Cluster.Checks.Find(name) is not null).Select(Checks.Of);
+
     /// <summary>Creates the topic and the queue, and starts the clients.</summary>
     public void Begin()
     {
@@ -62,13 +65,22 @@ internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
         }
     }
 
-    /// <summary>After the healing: every record must be finished within a minute.</summary>
+    /// <summary>
+    /// After the healing: every record must be finished within a minute. With an archive's tiny cache, some record must be finished in
+    /// every minute: each read holds a download for two seconds, and A10 promises only that readers advance.
+    /// </summary>
     public void Drain()
     {
         _producer!.End();
         long endTicks = Cluster.Scheduler.NowTicks + SimScheduler.Ms(60_000);
+        long finished = 0;
         while (WhyNotDrained() is { } why)
         {
+            if (clients.Swarm.Archive is { HasTinyCache: true } && CountFinished() is var count && count > finished)
+            {
+                (finished, endTicks) = (count, Cluster.Scheduler.NowTicks + SimScheduler.Ms(60_000));
+            }
+
             if (Cluster.Scheduler.NowTicks > endTicks)
             {
                 throw new SimViolation("Drains", $"a minute after all was healed, {why}");
@@ -92,11 +104,10 @@ internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
     private string? WhyNotDrained()
     {
         Checks.CatchUp();
-        return !_producer!.IsDone
-            ? _producer.Condition
-            : topics.Partitions.Append(Jobs).Where(name => Cluster.Checks.Find(name) is not null).Select(Checks.Of)
-                .FirstOrDefault(partition => !partition.IsDrained)?.ToString();
+        return !_producer!.IsDone ? _producer.Condition : Partitions.FirstOrDefault(partition => !partition.IsDrained)?.ToString();
     }
+
+    private long CountFinished() => Partitions.Sum(partition => partition.Head.Accepted + partition.Head.Dead);
 
     private void Retry<T>(Func<LogBroker.Cluster.Broker, ValueTask<Result<T>>> request)
     {
