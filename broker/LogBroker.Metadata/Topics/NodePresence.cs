@@ -14,6 +14,9 @@ internal readonly record struct NodePresence(bool IsAvailable, DirectoryId? Dire
     /// <summary>True if a new process of the node has connected, and has not reported its data directory yet.</summary>
     public bool IsStarting { get; init; }
 
+    /// <summary>The data directory in the node's last heartbeat, even if it has been silent since.</summary>
+    public DirectoryId? LastDirectory { get; init; }
+
     public static NodePresence Of(NodeId node, LocalNode self, PeerRouter peers)
     {
         NodeLiveness liveness = peers.Liveness!;
@@ -27,8 +30,13 @@ internal readonly record struct NodePresence(bool IsAvailable, DirectoryId? Dire
         {
             IsSilent = directory is null && !liveness.IsReachable(node),
             IsStarting = isStarting,
+            LastDirectory = liveness.LastDirectoryOf(node),
         };
     }
+
+    /// <summary>True if there is a sign that <see cref="AsVoter"/> may name a directory that the node will not vote with.</summary>
+    public bool MayHaveOtherDirectory(NodeRecord registered) =>
+        IsStale || IsStarting || (Directory is null && LastDirectory is { } last && last != registered.Directory);
 
     /// <summary>The node as a voter of a new partition.</summary>
     public BootstrapVoter AsVoter(NodeRecord registered) => new(registered.Node, Directory ?? registered.Directory);

@@ -255,7 +255,7 @@ public sealed class TopicCommands(
         foreach (PartitionPlacement placement in placements)
         {
             // Only a leader restores voting rights (R24), so a partition without a majority that has them would never elect one.
-            NodeId[] unsure = [.. placement.Nodes.Where(node => presences[node].IsStale || presences[node].IsStarting)];
+            NodeId[] unsure = [.. placement.Nodes.Where(node => presences[node].MayHaveOtherDirectory(cluster.Metadata.State.Node(node)!))];
             if (2 * unsure.Length >= placement.Nodes.Count)
             {
                 string missing = presences[unsure[0]].IsStale ? "renewed its stale" : "reported its";

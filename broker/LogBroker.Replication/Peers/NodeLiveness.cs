@@ -354,6 +354,15 @@ public sealed class NodeLiveness
         }
     }
 
+    /// <summary>The data directory that a peer's last heartbeat named, however long ago; null if there was none.</summary>
+    public DirectoryId? LastDirectoryOf(NodeId node)
+    {
+        lock (_lock)
+        {
+            return _peers.GetValueOrDefault(node.Value) is { Disk.Generation: > 0 } peer ? peer.Disk.Directory : null;
+        }
+    }
+
     internal int CountReachable(IReadOnlyList<NodeId> nodes)
     {
         int reachable = 0;

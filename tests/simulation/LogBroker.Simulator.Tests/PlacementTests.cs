@@ -107,6 +107,26 @@ public sealed class PlacementTests
         Assert.Equal(Offset.Zero, _script.Send(new TopicPartition("t", 0), _script.Batch(1)).BaseOffset);
     }
 
+    [Fact]
+    public void APartitionWaitsForASilentNodeWhoseLastHeartbeatNamedAnotherDirectory()
+    {
+        DirectoryId lost = _other.Broker!.Self.ReplicaDirectory;
+        _other.Kill(LossMode.KeepAll);
+        _other.Wipe(disk: true, store: true);
+        _script.Cluster.Checks.Exempt(_other.Id);
+        _script.Cluster.Network.Withholds = message => message is NodeRegistration;
+        _other.Start();
+        _script.RunUntil(() => Peers.Liveness!.DirectoryOf(_other.Id) is { } directory && directory != lost);
+        _other.Kill(LossMode.KeepAll);
+        _script.RunUntil(() => NodePresence.Of(_other.Id, _controller.Broker!.Self, Peers).IsSilent);
+
+        CreateTopicCommand command = Command(1, 2) with { Replicas = [[_other.Id, _controller.Id]] };
+        Assert.Contains("has not reported its data directory", TryCreate(command)?.Message, StringComparison.Ordinal);
+        _other.Start();
+        _script.Request(broker => broker.CreateTopic(command, CancellationToken.None));
+        Assert.Equal(Offset.Zero, _script.Send(new TopicPartition("t", 0), _script.Batch(1)).BaseOffset);
+    }
+
     private static CreateTopicCommand Command(int partitions, int replicas) =>
         new("t", partitions, replicas, new Dictionary<string, string>(), "t", false);
 
