@@ -29,13 +29,14 @@ public sealed class CompactionWatermark(PartitionReplica replica) : IReplicaHook
 
     private IEnumerable<NodeId> OtherReplicas => replica.Voters
         .Union(replica.Topic.NodesOf(replica.Index))
-        .Union(replica.Topic.TargetOf(replica.Index)?.Nodes ?? [])
+        .Union(replica.Topic.Assignments.GetValueOrDefault(replica.Index)?.Pending.SelectMany(target => target.Nodes) ?? [])
         .Where(node => node != replica.Self.Id);
 
     public void Maintain()
     {
         if (replica.Topic.Config.IsCompacted && _watermark < replica.Log.CleanedUpto)
         {
+            EndRoundIfComplete(); // it may have waited for a replica that was removed since
             Query();
         }
     }
@@ -74,7 +75,12 @@ public sealed class CompactionWatermark(PartitionReplica replica) : IReplicaHook
         }
 
         _reports[from] = report.CleanedUpTo;
-        if (OtherReplicas.All(_reports.ContainsKey))
+        EndRoundIfComplete();
+    }
+
+    private void EndRoundIfComplete()
+    {
+        if (_reports.Count > 0 && OtherReplicas.All(_reports.ContainsKey))
         {
             Offset least = Offset.Min(replica.Log.CleanedUpto, _reports.Values.Min());
             _watermark = Offset.Max(_watermark, Offset.Min(least, _previousRoundMin));
