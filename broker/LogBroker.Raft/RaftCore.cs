@@ -82,6 +82,9 @@ public sealed partial class RaftCore
     /// <summary>True when this replica is in one of its voter sets; else it is a learner, as far as it knows.</summary>
     public bool IsVoter => VoterConfig.Contains(_config.Self);
 
+    /// <summary>True when this log's last marker omits the replica, and is of a later reassignment than the replica's (R39).</summary>
+    public bool IsRemoved => !IsVoter && VoterConfig.ReassignmentId > _reassignmentId;
+
     /// <summary>First offset kept.</summary>
     public Offset LogStart { get; private set; }
 

@@ -29,8 +29,27 @@ internal static class HostingRule
     /// The voter sets in the replica's last epoch marker (the log entry that starts a leader epoch), or null. After the loss of a disk or
     /// state store, only they show that a later reassignment added the node back.
     /// </param>
-    public static bool MustDelete(PartitionInfo partition, NodeId node, long storedMoveId, VoterSets? voterSets) => !partition.IsMetadata
+    public static bool MustDelete(PartitionInfo partition, NodeId node, long storedMoveId, VoterSets? voterSets) =>
+        WasRemoved(partition, node, storedMoveId, voterSets) && !partition.Includes(node);
+
+    /// <summary>
+    /// True if a later target must not keep this replica: a move has removed it, so the others have kept no tombstones for it (T22). A
+    /// recovery removes replicas and adds them back in one step, so those stay.
+    /// </summary>
+    public static bool MustReplace(PartitionInfo partition, NodeId node, ReplicaIdentity identity, VoterSets? voterSets) =>
+        WasRemoved(partition, node, identity.ReassignmentId, voterSets) && !WasRemovedByRecovery(partition, identity);
+
+    /// <summary>The recovery of a cluster leaves such a replica neither a vote nor a reassignment id (R47).</summary>
+    private static bool WasRemovedByRecovery(PartitionInfo partition, ReplicaIdentity identity) =>
+        partition.Topic.LastRecoveryOf(partition.Index) switch
+        {
+            null => false,
+            { Source: { } source } => source.ReassignmentId == partition.ReassignmentId,
+            _ => identity is { HasVotingRights: false, ReassignmentId: VoterSets.NoReassignment },
+        };
+
+    private static bool WasRemoved(PartitionInfo partition, NodeId node, long storedMoveId, VoterSets? voterSets) => !partition.IsMetadata
         && partition.ReassignmentId > storedMoveId
-        && !partition.Includes(node)
+        && !partition.Nodes.Contains(node)
         && !(voterSets is not null && voterSets.ReassignmentId > partition.ReassignmentId && voterSets.Contains(node));
 }

@@ -16,7 +16,7 @@ internal sealed class MovedReplicas(
     private HashSet<PartitionId> _postponed = [];
     private volatile bool _hasPostponed;
 
-    /// <summary>True while work is postponed because the disk is full or busy. Thread-safe.</summary>
+    /// <summary>True while work is postponed: the disk is full or busy, or a replica is to be created again. Thread-safe.</summary>
     public bool HasPostponed => _hasPostponed;
 
     /// <summary>Returns and clears the partitions with postponed work; the caller retries them.</summary>
@@ -47,6 +47,11 @@ internal sealed class MovedReplicas(
                 if (HostingRule.MustDelete(partition, self.Id, storedMoveId, hosted.Replica?.VoterConfig))
                 {
                     toDelete.Add(partition);
+                }
+                else if (hosted.Replica is { } open && _identities.MustReplace(partition, open.VoterConfig))
+                {
+                    toDelete.Add(partition);
+                    Postpone(partition); // the retry creates an empty replica
                 }
                 else if (requiredMoveId > storedMoveId && hosted.Replica is { } replica)
                 {
@@ -103,6 +108,12 @@ internal sealed class MovedReplicas(
         return topic with { Partitions = partitions };
     }
 
+    private void Postpone(PartitionInfo partition)
+    {
+        _postponed.Add(partition.Id);
+        _hasPostponed = true;
+    }
+
     /// <summary>Returns false and postpones the partition if the disk is full or busy.</summary>
     private bool TryOrPostpone(PartitionInfo partition, Action write)
     {
@@ -114,8 +125,7 @@ internal sealed class MovedReplicas(
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
         {
             MoveLog.NotApplied(self.Log, partition.Name.ToString(), e.Message);
-            _postponed.Add(partition.Id);
-            _hasPostponed = true;
+            Postpone(partition);
             return false;
         }
         catch (DiskException e) when (e is not DiskReadException)

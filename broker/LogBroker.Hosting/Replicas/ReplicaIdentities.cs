@@ -35,7 +35,7 @@ internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, Dat
             }
 
             ReplicaIdentity identity = Of(partition);
-            if (identity.ReassignmentId < moveId && !HasOnlyFiles(partition))
+            if (identity.ReassignmentId < moveId && !HasOnlyFiles(partition) && !MustReplace(partition, voterSets: null))
             {
                 bool isNew = !partition.Nodes.Contains(self.Id) && ReplicaIdentityStore.Find(logs.State, partition.Id) is null;
                 ReplicaIdentityStore.Put(batch, partition.Id, isNew ? NewIdentity(moveId) : identity with { ReassignmentId = moveId });
@@ -61,6 +61,18 @@ internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, Dat
         }
 
         logs.StoreState(batch, "identity of replicas that give up their voting rights");
+    }
+
+    /// <summary>
+    /// Applies <see cref="HostingRule.MustReplace"/> to the files here. Those whose identity was lost stay: a later move may have created
+    /// them, and they take no compacted batch (C7).
+    /// </summary>
+    public bool MustReplace(PartitionInfo partition, VoterSets? voterSets)
+    {
+        ReplicaIdentity identity = Of(partition);
+        return HostingRule.MustReplace(partition, self.Id, identity, voterSets)
+            && (identity.HasVotingRights || ReplicaIdentityStore.Find(logs.State, partition.Id) is not null)
+            && HasFiles(partition);
     }
 
     /// <summary>

@@ -40,7 +40,8 @@ public sealed class ReplicaConsistency(ReplicaContext replica)
             Volatile.Write(ref _consistentFrom, long.MaxValue);
         }
 
-        if (replica.Core.HasAllCommitted && _consistentFrom == long.MaxValue)
+        // The others keep no tombstones for a removed replica (T22), which may fetch before its node learns of the removal.
+        if (replica.Core.HasAllCommitted && _consistentFrom == long.MaxValue && !replica.Core.IsRemoved)
         {
             OnCaughtUp();
         }

@@ -365,6 +365,8 @@ public sealed class FoundBugTests
     [InlineData("every-factor", 950488UL)] // a truncation at damage needed an earlier batch without a copy, and was tried again for ever
     [InlineData("every-factor", 952267UL)] // a replica stored a start after missing records that were never committed
     [InlineData("every-factor", 264749840UL)] // a recovery read the metadata log that the store replaces up to the middle of a batch
+    [InlineData("every-factor", 233431022UL)] // a replica that had moved away caught up without a tombstone, and served its table
+    [InlineData("every-factor", 264749271UL)] // a new partition named the lost directory of a node that had been silent for a second
     public void SeedsThatOnceFoundABugNowPass(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch

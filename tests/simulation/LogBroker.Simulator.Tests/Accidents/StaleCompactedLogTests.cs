@@ -1,12 +1,13 @@
 using System.Text;
+using LogBroker.Protocol;
 using LogBroker.TestKit;
 using static LogBroker.Simulator.Tests.ArchiveScript;
 
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>
-/// Node 3 returns from a copy that has a key whose tombstone has expired since. It used to keep the key, and served it as the leader (C7 in
-/// docs/internals/replication.md).
+/// Node 3 returns with a key whose tombstone has expired since: from a copy, or after its replica was moved away. It must not serve the
+/// key (C7 and R39 in docs/internals/replication.md).
 /// </summary>
 [Guarantee("Only a rule or a command deletes records")]
 public sealed class StaleCompactedLogTests
@@ -74,7 +75,78 @@ public sealed class StaleCompactedLogTests
         Assert.False(StaleLogs.Contains(nodes.Node(3).Store, nodes.Replica(3, T)!.Id));
     }
 
+    [Fact]
+    [Trait(TestTraits.Category, TestTraits.CrashPoints)]
+    public void R39_ADeletedKeyStaysDeletedWhenAMoveReturnsToANodeThatWasAway()
+    {
+        for (int operation = 1; MoveBackMeetsCrash(operation); operation += TestEffort.Stride(8))
+        {
+            Assert.InRange(operation, 1, 1_000);
+        }
+    }
+
+    [Fact]
+    public void R39_ARemovedReplicaThatCatchesUpServesNoTable()
+    {
+        using ArchiveScript s = WithKeyDeletedAfterAMove();
+        var nodes = new AccidentScript(s.Script);
+        s.Cluster.Network.Withholds = message =>
+            message is PartitionMessage { Message: LogBroker.Raft.FetchResult } fetch && fetch.Partition.Topic == MetadataPartition.TopicId;
+        nodes.Node(3).Start();
+        s.Until(() => nodes.Replica(3, T)?.Log.Bounds.HighWatermark == s.Leader(T).End);
+        Assert.True(HasKey(nodes, 3));
+        Assert.Null(Get(s, "alice"));
+    }
+
+    /// <summary>Returns false if the move ended before node 3 reached that I/O operation.</summary>
+    private static bool MoveBackMeetsCrash(int operation)
+    {
+        using ArchiveScript s = WithKeyDeletedAfterAMove();
+        var nodes = new AccidentScript(s.Script);
+        SimNode away = nodes.Node(3);
+        Move(s, 1, 2, 3);
+        away.Start();
+        away.KillInOperation(operation, LossMode.KeepAll);
+        s.Until(() => away.State == SimNodeState.Down || IsMoved(s));
+        bool hasCrashed = away.State == SimNodeState.Down;
+        away.Machine.CrashAt = null;
+        if (hasCrashed)
+        {
+            away.Start();
+        }
+
+        s.Until(() => IsMoved(s));
+        s.Until(() => Get(s, "bob") is { IsFound: true });
+        Assert.False(HasKey(nodes, 3), $"crash at operation {operation}");
+        Assert.False(Get(s, "alice")!.Value.IsFound);
+        return hasCrashed;
+    }
+
     private static ArchiveScript WithDeletedKey(out SimDiskCopy monday)
+    {
+        ArchiveScript s = WithKey();
+        monday = s.Script.Node(3).Copy();
+        DeleteKey(s, 1, 2, 3);
+        return s;
+    }
+
+    /// <summary>Node 3 is down, and knows of neither the move nor the deletion.</summary>
+    private static ArchiveScript WithKeyDeletedAfterAMove()
+    {
+        ArchiveScript s = WithKey();
+        s.Script.Node(3).Kill(LossMode.KeepAll);
+        Move(s, 1, 2);
+        s.Until(() => IsMoved(s));
+        DeleteKey(s, 1, 2);
+        return s;
+    }
+
+    private static void Move(ArchiveScript s, params int[] nodes) => s.Script.Request<MovePlan>(
+        async broker => await broker.Moves.Reassign([new WantedNodes(T, [.. nodes.Select(node => new NodeId(node))])], false, default));
+
+    private static bool IsMoved(ArchiveScript s) => s.Cluster.Newest!.Topics.Find(T.Topic)!.TargetOf(0) is null;
+
+    private static ArchiveScript WithKey()
     {
         var s = new ArchiveScript(isChecked: false);
         var nodes = new AccidentScript(s.Script);
@@ -83,16 +155,19 @@ public sealed class StaleCompactedLogTests
         nodes.UntilInSync(1, 2, 3);
         s.Until(() => Get(s, "alice") is { IsFound: true });
         s.Script.Run(2_000);
-        monday = nodes.Node(3).Copy();
+        return s;
+    }
 
+    private static void DeleteKey(ArchiveScript s, params int[] replicas)
+    {
+        var nodes = new AccidentScript(s.Script);
         Assert.Null(s.TryWrite(T, "alice", null).Error);
         s.Until(() =>
         {
             s.Write(T, 1, _ => "bob");
             s.Script.Run(1_000);
-            return !HasKey(nodes, 1) && !HasKey(nodes, 2) && !HasKey(nodes, 3);
+            return !replicas.Any(node => HasKey(nodes, node));
         });
-        return s;
     }
 
     private static void AssertStaysDeleted(ArchiveScript s)

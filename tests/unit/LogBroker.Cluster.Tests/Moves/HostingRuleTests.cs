@@ -37,13 +37,16 @@ public sealed class HostingRuleTests
     }
 
     [Fact]
-    public void ALaterTargetAssignmentKeepsAReplicaThatTheCurrentAssignmentOmits()
+    public void ALaterTargetAssignmentReplacesARemovedReplica()
     {
         _script.SetTarget("t", 2);
         _script.EndMoves();
         long back = _script.SetTarget("t", 2, 1);
         _script.SetTarget("t", 2, 3);
         Assert.False(Deletes(1, None));
+        Assert.True(Replaces(1, hasVote: true, None));
+        Assert.True(Replaces(1, hasVote: false, None));
+        Assert.False(Replaces(1, hasVote: true, back));
         Assert.Equal((back, None), (WantedFor(1), WantedFor(2)));
     }
 
@@ -66,6 +69,9 @@ public sealed class HostingRuleTests
     }
 
     private long WantedFor(int node) => HostingRule.RequiredMoveId(_script.Partition("t"), new NodeId(node));
+
+    private bool Replaces(int node, bool hasVote, long madeFor) =>
+        HostingRule.MustReplace(_script.Partition("t"), new NodeId(node), new ReplicaIdentity(default, hasVote, madeFor), voterSets: null);
 
     private bool Deletes(int node, long madeFor, VoterSets? voterSets = null) =>
         HostingRule.MustDelete(_script.Partition("t"), new NodeId(node), madeFor, voterSets);
