@@ -16,7 +16,7 @@ internal sealed class MovedReplicas(
     private HashSet<PartitionId> _postponed = [];
     private volatile bool _hasPostponed;
 
-    /// <summary>True while work is postponed: the disk is full or busy, or a replica is to be created again. Thread-safe.</summary>
+    /// <summary>True while work is postponed: the disk is full or busy, or a move's replica is not ready. Thread-safe.</summary>
     public bool HasPostponed => _hasPostponed;
 
     /// <summary>Returns and clears the partitions with postponed work; the caller retries them.</summary>
@@ -64,6 +64,15 @@ internal sealed class MovedReplicas(
         if (toDelete.Count > 0)
         {
             await Delete(toDelete);
+        }
+    }
+
+    /// <summary>A replica that has lost its identity may reopen without the id of its move, which waits for that id (R38).</summary>
+    public void OnReopened(PartitionInfo partition)
+    {
+        if (HostingRule.RequiredMoveId(partition, self.Id) > _identities.Of(partition).ReassignmentId)
+        {
+            Postpone(partition);
         }
     }
 

@@ -49,6 +49,7 @@ public sealed class TopicHosting(
         if (opened.Replica is { } replica)
         {
             await opener.StartElections([replica]);
+            _moved.OnReopened(partition);
         }
 
         HostedTopic topic = cluster.Hosted.Find(partition.Topic.Name)!;

@@ -367,6 +367,7 @@ public sealed class FoundBugTests
     [InlineData("every-factor", 264749840UL)] // a recovery read the metadata log that the store replaces up to the middle of a batch
     [InlineData("every-factor", 233431022UL)] // a replica that had moved away caught up without a tombstone, and served its table
     [InlineData("every-factor", 264749271UL)] // a new partition named the lost directory of a node that had been silent for a second
+    [InlineData("every-factor", 28233888UL)] // an empty learner lost its reassignment id with a stale directory, so its move never ended
     public void SeedsThatOnceFoundABugNowPass(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch
