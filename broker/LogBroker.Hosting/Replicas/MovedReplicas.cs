@@ -31,8 +31,8 @@ internal sealed class MovedReplicas(
     public void Postpone(IEnumerable<PartitionInfo> partitions) =>
         _postponed.UnionWith(partitions.Where(p => p.Topic.Assignments.ContainsKey(p.Index)).Select(p => p.Id));
 
-    /// <summary>Applies the target and current assignments of these hosted partitions.</summary>
-    public async Task ApplyAssignments(IEnumerable<PartitionInfo> partitions)
+    /// <summary>Applies these hosted partitions' assignments. Returns true if a deleted replica is to be created again.</summary>
+    public async Task<bool> ApplyAssignments(IEnumerable<PartitionInfo> partitions)
     {
         var kept = new List<Task>();
         var toDelete = new List<PartitionInfo>();
@@ -65,6 +65,8 @@ internal sealed class MovedReplicas(
         {
             await Delete(toDelete);
         }
+
+        return toDelete.Exists(partition => partition.Includes(self.Id));
     }
 
     /// <summary>A replica that has lost its identity may reopen without the id of its move, which waits for that id (R38).</summary>

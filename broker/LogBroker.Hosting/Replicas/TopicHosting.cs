@@ -28,7 +28,11 @@ public sealed class TopicHosting(
 
     public async Task Reconcile()
     {
-        await _moved.ApplyAssignments(await Host(progress: null, CancellationToken.None));
+        if (await _moved.ApplyAssignments(await Host(progress: null, CancellationToken.None)))
+        {
+            await _moved.ApplyAssignments(await Host(progress: null, CancellationToken.None));
+        }
+
         Publish();
     }
 
