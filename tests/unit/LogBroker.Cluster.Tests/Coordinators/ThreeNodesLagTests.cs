@@ -26,14 +26,14 @@ public sealed class ThreeNodesLagTests
 
         long expected = 6 * elsewhere.Length;
         var seen = new HashSet<long?>();
-        cluster.Until(() =>
+        ScrapeUntil(cluster, () =>
         {
             seen.Add(Measure(cluster, coordinator, Lag));
             seen.Add(Measure(cluster, coordinator, Lag + "_max"));
             return seen.Contains(expected);
         });
         Assert.DoesNotContain(0, seen);
-        cluster.Until(() => Measure(cluster, coordinator, Lag + "_max") == 6);
+        ScrapeUntil(cluster, () => Measure(cluster, coordinator, Lag + "_max") == 6);
         Assert.Equal(0, Measure(cluster, coordinator, "logbroker_consumer_group_held_back"));
 
         // The age counts from the append. The records' own timestamps are in 1970.
@@ -44,7 +44,7 @@ public sealed class ThreeNodesLagTests
             cluster.Call(coordinator, b => b.Groups.CommitOk(Group, "t", partition, 10));
         }
 
-        cluster.Until(() => Measure(cluster, coordinator, Lag) == 0 && Measure(cluster, coordinator, Lag + "_seconds") == 0);
+        ScrapeUntil(cluster, () => Measure(cluster, coordinator, Lag) == 0 && Measure(cluster, coordinator, Lag + "_seconds") == 0);
     }
 
     /// <summary>The record of the last report kept ageing after its commit, so every busy group lagged by the scrape interval.</summary>
@@ -55,7 +55,7 @@ public sealed class ThreeNodesLagTests
         int coordinator = cluster.WaitForLeader(Place);
         int elsewhere = Enumerable.Range(0, 3).First(p => cluster.LeaderOf(new TopicPartition("t", p)) != coordinator);
         cluster.Call(coordinator, b => b.Groups.CommitOk(Group, "t", elsewhere, 4));
-        cluster.Until(() => Measure(cluster, coordinator, Lag) == 6);
+        ScrapeUntil(cluster, () => Measure(cluster, coordinator, Lag) == 6);
         cluster.Call(coordinator, b => b.Groups.CommitOk(Group, "t", elsewhere, 10));
         TimeSpan committed = cluster.Elapsed;
 
@@ -79,6 +79,16 @@ public sealed class ThreeNodesLagTests
         Assert.Equal(
             Enumerable.Range(0, 3).Select(p => cluster.LeaderOf(new TopicPartition("t", p)) == coordinator ? 10L : -1),
             described.Value.Partitions.Select(p => p.HighWatermark));
+    }
+
+    /// <summary>A scrape visits the instruments of all tests in the process, so one after each simulated step is too slow.</summary>
+    private static void ScrapeUntil(SimThreeNodes cluster, Func<bool> holds)
+    {
+        for (int scrapes = 0; !holds(); scrapes++)
+        {
+            Assert.InRange(scrapes, 0, 600);
+            cluster.RunFor(TimeSpan.FromMilliseconds(50));
+        }
     }
 
     private static long? Measure(SimThreeNodes cluster, int at, string metric) => cluster.Run(at, b => b.Measure(metric, Group));
