@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 
 namespace LogBroker.Client.Tests;
@@ -10,6 +11,7 @@ internal sealed class FakeCluster : IAsyncDisposable
 {
     private readonly Lock _lock = new();
     private readonly (int Node, int Epoch)[] _leaders;
+    private readonly ConcurrentDictionary<(int Node, int Partition), int> _lastLedEpochs = new();
     private TaskCompletionSource _moved = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _producerIds;
 
@@ -77,6 +79,7 @@ internal sealed class FakeCluster : IAsyncDisposable
         lock (_lock)
         {
             _leaders[partition] = (node, _leaders[partition].Epoch + 1);
+            _lastLedEpochs[(node, partition)] = _leaders[partition].Epoch;
             moved = _moved;
             _moved = new(TaskCreationOptions.RunContinuationsAsynchronously);
             foreach (FakeBroker one in Nodes)
@@ -114,7 +117,9 @@ internal sealed class FakeCluster : IAsyncDisposable
         node.ProducerIds = () => Interlocked.Increment(ref _producerIds);
         node.IsController = () => Controller == node.NodeId;
         node.Leads = p => Leader(p).Node == node.NodeId;
-        node.EpochOf = p => Leader(p).Epoch;
+
+        // Never the epoch of a node that was elected since the call of Leads: FENCED_EPOCH tells a client that its sender leads in it.
+        node.EpochOf = p => _lastLedEpochs.GetValueOrDefault((node.NodeId, p), 1);
         node.LeaderOf = p =>
         {
             (int leader, int epoch) = ReportedLeader(node.NodeId, p) ?? Leader(p);
