@@ -286,6 +286,11 @@ internal abstract class ClientCall : IDisposable
             _responseStream = await response.Content.ReadAsStreamAsync(_cancellation.Token).ConfigureAwait(false);
             _headers.TrySetResult(ResponseHead.MetadataOf(response.Headers));
         }
+        catch (HttpRequestException exception) when (!Content.HasStarted)
+        {
+            // One kind of error for all that were never sent. SocketsHttpHandler gives none if a connection ends in HTTP/2's handshake.
+            Fail(new HttpRequestException(HttpRequestError.ConnectionError, exception.Message, exception));
+        }
         catch (Exception exception)
         {
             Fail(exception);

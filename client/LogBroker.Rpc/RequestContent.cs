@@ -20,6 +20,7 @@ internal sealed class RequestContent : HttpContent
     // Guarded by _lock: the newest stream, and whether the writer has taken it.
     private Stream? _stream;
     private bool _taken;
+    private volatile bool _hasStarted;
 
     private RequestContent(PooledBuffer? single)
     {
@@ -32,6 +33,9 @@ internal sealed class RequestContent : HttpContent
         _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
         _completed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
+
+    /// <summary>True once the handler has asked for the body. Until then no server can have a message of the call.</summary>
+    public bool HasStarted => _hasStarted;
 
     /// <summary>A body of one message, which it owns.</summary>
     public static RequestContent Single(PooledBuffer message) => new(message);
@@ -83,8 +87,11 @@ internal sealed class RequestContent : HttpContent
     protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
         SerializeToStreamAsync(stream, context, CancellationToken.None);
 
-    protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken) =>
-        _single is null ? OpenAsync(stream, cancellationToken) : SendSingleAsync(stream, _single, cancellationToken);
+    protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
+    {
+        _hasStarted = true;
+        return _single is null ? OpenAsync(stream, cancellationToken) : SendSingleAsync(stream, _single, cancellationToken);
+    }
 
     protected override bool TryComputeLength(out long length)
     {

@@ -102,11 +102,7 @@ internal static class CallErrors
     {
         for (Exception? cause = e.InnerException; cause is not null; cause = cause.InnerException)
         {
-            if (cause is TimeoutException or HttpRequestException
-                {
-                    HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError
-                        or HttpRequestError.SecureConnectionError
-                })
+            if (cause is TimeoutException or HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError })
             {
                 return true;
             }

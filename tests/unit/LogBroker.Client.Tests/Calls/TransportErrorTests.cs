@@ -58,6 +58,18 @@ public sealed class TransportErrorTests
         await forwarding.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
+    /// <summary>Which of the two happens to a connection that ends in HTTP/2's handshake is a race within SocketsHttpHandler.</summary>
+    [Theory]
+    [InlineData(false, typeof(ServerUnreachableException))]
+    [InlineData(true, typeof(OutcomeUnknownException))]
+    public async Task AChangeHasAnUnknownOutcomeOnlyIfItWasWrittenToTheConnection(bool isWritten, Type expected)
+    {
+        using var connection = new HttpMessageInvoker(new FailingHandler(isWritten));
+        await using var client = new LogBrokerClient(
+            new LogBrokerClientOptions { Servers = "127.0.0.1:1", OwnNode = ("127.0.0.1:1", connection), ConnectTimeout = TimeSpan.Zero });
+        await Assert.ThrowsAsync(expected, () => client.Topics.DeleteAsync("t"));
+    }
+
     private static async Task ForwardAsync(TcpListener balancer, IPEndPoint node, CancellationToken ended)
     {
         using TcpClient front = await balancer.AcceptTcpClientAsync(ended);
@@ -83,6 +95,19 @@ public sealed class TransportErrorTests
             default:
                 await context.Response.Body.WriteAsync(new byte[fault == "no trailers" ? 5 : 2]);
                 break;
+        }
+    }
+
+    private sealed class FailingHandler(bool writesRequest) : HttpMessageHandler
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            if (writesRequest)
+            {
+                await request.Content!.CopyToAsync(Stream.Null, cancellationToken);
+            }
+
+            throw new HttpRequestException("the connection has ended");
         }
     }
 }
