@@ -14,6 +14,7 @@ public sealed class DamagedStateTests : IDisposable
 {
     private const int Records = 200;
     private const int Deleted = 7;
+    private const int BusyRetriesMax = 15;
 
     private static readonly TopicPartition Orders = new("orders", 0);
     private static readonly TopicPartition Prices = new("prices", 0);
@@ -147,9 +148,16 @@ public sealed class DamagedStateTests : IDisposable
         await AssertTableHasItsKey(broker);
     }
 
+    /// <summary>A read waits two seconds for a table that is being rebuilt. After that, a client gets BUSY and tries again.</summary>
     private static async Task AssertTableHasItsKey(Broker broker)
     {
-        Result<TableGetResult> found = await broker.GetTable(new TableGet(Prices, ["tea"u8.ToArray()]), CancellationToken.None);
+        var get = new TableGet(Prices, ["tea"u8.ToArray()]);
+        Result<TableGetResult> found = await broker.GetTable(get, CancellationToken.None);
+        for (int retries = 0; found.Error?.Code == ErrorCode.Busy && retries < BusyRetriesMax; retries++)
+        {
+            found = await broker.GetTable(get, CancellationToken.None);
+        }
+
         Assert.Null(found.Error);
         Assert.Equal("3"u8, found.Value.Entries[0].Value.Span);
     }
