@@ -6,7 +6,8 @@ namespace LogBroker.EndToEnd.Tests;
 /// </summary>
 public sealed class OperationsPageTests
 {
-    private static readonly TimeSpan WaitLimit = TimeSpan.FromMinutes(8);
+    /// <summary>Only ends a hang. Beside other tests on two cores, the longer script takes more than eight minutes.</summary>
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromMinutes(20);
 
     [HeavyFact]
     [Guarantee("Planned changes lose nothing")]
