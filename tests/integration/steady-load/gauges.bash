@@ -116,6 +116,7 @@ check_resources() {
   done
   check_idempotent_producers
   check_archive_reads
+  check_prefix_limit
 }
 
 # A pass over all topics counts as a complete cycle.
@@ -142,6 +143,16 @@ check_idempotent_producers() {
   before=$(query 'max(logbroker_idempotent_producers)' | jq -r '.[0].value[1]')
   write webhooks 3 10
   expect logbroker_idempotent_producers $((before + 3))
+}
+
+# Every node reports the whole cluster's figures, and counts each partition once.
+check_prefix_limit() {
+  logbroker --quiet topic create shop.receipts --partitions 3
+  logbroker --quiet limit set shop. bytes=100MiB
+  write shop.receipts 30 10000
+  expect 'logbroker_prefix_limit_bytes{prefix="shop."}' $((100 << 20))
+  expect 'logbroker_prefix_bytes{prefix="shop."}' 300000 310000
+  expect 'count(logbroker_prefix_bytes)' 3
 }
 
 archived_bytes() {
