@@ -368,6 +368,7 @@ public sealed class FoundBugTests
     [InlineData("every-factor", 233431022UL)] // a replica that had moved away caught up without a tombstone, and served its table
     [InlineData("every-factor", 264749271UL)] // a new partition named the lost directory of a node that had been silent for a second
     [InlineData("every-factor", 28233888UL)] // an empty learner lost its reassignment id with a stale directory, so its move never ended
+    [InlineData("with-healing", 55971601UL)] // the checker expected an upgrade of a node that was no member when a feature was first used
     public void SeedsThatOnceFoundABugNowPass(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch
@@ -380,6 +381,7 @@ public sealed class FoundBugTests
             "default" => DefaultMix.Of( // as when the bugs were found
                 seed, new Narrowing { Without = new HashSet<Factor> { Factor.Snapshots, Factor.Quiet, Factor.Healing } }),
             "every-factor" => DefaultMix.Of(seed, new Narrowing { Without = new HashSet<Factor> { Factor.Healing } }),
+            "with-healing" => DefaultMix.Of(seed),
             _ => Swarm.OfLog(seed),
         };
         Assert.Null(Simulation.Run(seed, swarm).Violation);

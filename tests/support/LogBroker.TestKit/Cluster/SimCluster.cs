@@ -19,6 +19,7 @@ internal sealed class SimCluster
     public const string MetadataTopic = MetadataPartition.TopicName;
 
     private readonly SimRandom _ids;
+    private readonly HashSet<NodeId> _removedFounders = [];
     private Offset _membersAt;
 
     /// <summary>Creates the machines. The first ones bootstrap the cluster, and the spares are switched off.</summary>
@@ -76,11 +77,15 @@ internal sealed class SimCluster
             {
                 _membersAt = metadata.Applied;
                 field = [.. metadata.State.Members.Members.Select(m => m.Node)];
+                _removedFounders.UnionWith(Founders.Except(field));
             }
 
             return field;
         }
     }
+
+    /// <summary>The founders that have been among the <see cref="Members"/> all the time.</summary>
+    public IEnumerable<NodeId> FoundersNeverRemoved => Members.Intersect(Founders).Except(_removedFounders);
 
     /// <summary>The running broker that has applied the most of the metadata, or null.</summary>
     public Broker? Newest =>

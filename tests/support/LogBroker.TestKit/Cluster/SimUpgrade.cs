@@ -83,10 +83,11 @@ internal sealed class SimUpgrade(SimCluster cluster, SimRandom random, double ol
                 Uses++;
                 if (Uses > 1)
                 {
-                    return; // a founder that was removed before the first use may have been added again
+                    return; // the feature stays in use, so only its first use needs all nodes
                 }
 
-                IEnumerable<NodeId> founders = cluster.Founders.Intersect(cluster.Members).Where(n => cluster.Node(n).Joinings == 0);
+                // A founder may be removed before the feature is used, and added again before this answer arrives.
+                IEnumerable<NodeId> founders = cluster.FoundersNeverRemoved.Where(n => cluster.Node(n).Joinings == 0);
                 foreach (NodeId old in founders.Except(_upgraded))
                 {
                     throw new SimViolation("OnlyWhatAllRead", $"{_feature} may be written, and node {old} has never read it");
