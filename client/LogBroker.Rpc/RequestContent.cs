@@ -20,6 +20,7 @@ internal sealed class RequestContent : HttpContent
     // Guarded by _lock: the newest stream, and whether the writer has taken it.
     private Stream? _stream;
     private bool _taken;
+
     private volatile bool _hasStarted;
 
     private RequestContent(PooledBuffer? single)
