@@ -51,7 +51,7 @@ internal sealed class MovedReplicas(
                 else if (hosted.Replica is { } open && _identities.MustReplace(partition, open.VoterConfig))
                 {
                     toDelete.Add(partition);
-                    Postpone(partition); // the retry creates an empty replica
+                    RetryLater(partition); // the retry creates an empty replica
                 }
                 else if (requiredMoveId > storedMoveId && hosted.Replica is { } replica)
                 {
@@ -74,7 +74,7 @@ internal sealed class MovedReplicas(
     {
         if (HostingRule.RequiredMoveId(partition, self.Id) > _identities.Of(partition).ReassignmentId)
         {
-            Postpone(partition);
+            RetryLater(partition);
         }
     }
 
@@ -119,7 +119,7 @@ internal sealed class MovedReplicas(
         return topic with { Partitions = partitions };
     }
 
-    private void Postpone(PartitionInfo partition)
+    private void RetryLater(PartitionInfo partition)
     {
         _postponed.Add(partition.Id);
         _hasPostponed = true;
@@ -136,7 +136,7 @@ internal sealed class MovedReplicas(
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
         {
             MoveLog.NotApplied(self.Log, partition.Name.ToString(), e.Message);
-            Postpone(partition);
+            RetryLater(partition);
             return false;
         }
         catch (DiskException e) when (e is not DiskReadException)
