@@ -94,6 +94,17 @@ internal sealed class AcknowledgedRecords(TopicChanges topics, SimAllowedLosses 
         }
     }
 
+    /// <summary>Releases jobs that the copies lack and the archive has deleted. Their dead letters may be newer than the copies.</summary>
+    public void OnRestoredWithout(ArchivedJobs deleted)
+    {
+        foreach (Entry entry in _entries.Where(
+            entry => entry.Promise.HasFlag(Promise.Delivered) && deleted.Include(entry.Partition, entry.Record.Offset)))
+        {
+            losses.Allow(SimLossRule.NewerArchiveStart, entry.Partition, "neither the copies nor the archive have a job");
+            entry.Promise &= ~Promise.Delivered;
+        }
+    }
+
     /// <summary>Releases the records of a partition that the recovered metadata lacks.</summary>
     public void OnUnknown(TopicPartition partition)
     {

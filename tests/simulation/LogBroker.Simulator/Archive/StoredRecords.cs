@@ -19,10 +19,11 @@ internal sealed class StoredRecords(SimObjectStore? store)
     ];
 
     /// <summary>The records of a partition's archive, in no order. Records before its start may be among them.</summary>
-    public IEnumerable<RecordId> Archived(PartitionId partition) => Objects
-        .Where(stored => stored.Key.Split('/') is [_, var topic, ['l', ..], var index, _] && Names(partition, topic, index))
-        .SelectMany(stored => RecordsOf(stored.Key))
-        .Distinct();
+    public IEnumerable<RecordId> Archived(PartitionId partition) => ArchivedKeys(partition).SelectMany(RecordsOf).Distinct();
+
+    /// <summary>The start of a partition's archive, which its greatest marker names.</summary>
+    public Offset StartOf(PartitionId partition) =>
+        ArchivedKeys(partition).Max(key => ArchiveKeys.StartOf(key.AsSpan(PrefixOf(key).Length))) ?? Offset.Zero;
 
     /// <summary>The newest record of each key in a partition's newest complete backup, with the parts that follow it (A21).</summary>
     public IEnumerable<RecordId> BackedUp(PartitionId partition)
@@ -43,6 +44,10 @@ internal sealed class StoredRecords(SimObjectStore? store)
 
     private static bool Names(PartitionId partition, string topic, string index) =>
         topic == $"{partition.Topic}" && index == $"{partition.Index}";
+
+    private IEnumerable<string> ArchivedKeys(PartitionId partition) => Objects
+        .Select(stored => stored.Key)
+        .Where(key => key.Split('/') is [_, var topic, ['l', ..], var index, _] && Names(partition, topic, index));
 
     private IEnumerable<RecordId> RecordsOf(string key)
     {

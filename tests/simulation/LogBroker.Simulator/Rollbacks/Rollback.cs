@@ -120,7 +120,10 @@ internal sealed class Rollback
     private void RestoreOldCopies(RollbackWorkload workload)
     {
         _clients.RunToEnd(workload.PrepareCopies());
+        PartitionReplica[] replicas = [.. _cluster.InService.SelectMany(node => node.Broker?.Hosted.Replicas ?? [])];
         StopAll();
+        var stored = new StoredRecords(_store);
+        ArchivedJobs[] archivedJobs = ArchivedJobs.Of(replicas, stored);
         SimDiskCopy[] copies = [.. _cluster.InService.Select(node => node.Copy())];
         long addedAtCopy = _records.Added;
         StartAll();
@@ -138,7 +141,8 @@ internal sealed class Rollback
             }
         }
 
-        _records.OnRestored(addedAtCopy, new StoredRecords(_store).All());
+        _records.OnRestored(addedAtCopy, stored.All());
+        Array.ForEach(archivedJobs, jobs => _records.OnRestoredWithout(jobs.Deleted(stored)));
         PlanOutage();
         StartAll();
     }

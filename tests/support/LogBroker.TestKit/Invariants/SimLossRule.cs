@@ -10,6 +10,7 @@ internal enum SimLossRule
     NoIntactCopy,
     Recovery,
     Restore,
+    NewerArchiveStart,
     Retention,
     Deletion,
 }
