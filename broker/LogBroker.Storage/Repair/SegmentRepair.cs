@@ -147,6 +147,11 @@ public sealed class SegmentRepair : SegmentCheck
         }
 
         Invariant.Require(truncateAt is not { } at || (at >= baseOffset && at >= start && at < end));
+        if (start > baseOffset)
+        {
+            BackUpStart(log);
+        }
+
         log.Env.Disk.Open(temporary, DiskAccess.CreateNew).Dispose();
         return new SegmentRepair(log, checkpoint, baseOffset, start, truncateAt ?? end, truncates: truncateAt is not null);
     }
@@ -201,6 +206,16 @@ public sealed class SegmentRepair : SegmentCheck
     /// <summary>Only compaction turns records into an empty batch.</summary>
     private protected override bool KeepsOwn(RecordBatch own, RecordBatch copy) =>
         own.Bytes.SequenceEqual(copy.Bytes) || (copy.IsEmpty && !own.IsEmpty && !MayBeCompacted);
+
+    /// <summary>The empty batches in place of deleted records must stay before the log start, also if the state store is lost.</summary>
+    private static void BackUpStart(RecoveringLog log)
+    {
+        if (StoredLogStart.Load(log.Env.State, log.Id) is { } start
+            && start.Start > (LogStartFile.Load(log.Env.Disk, log.Directory)?.Start ?? Offset.Zero))
+        {
+            LogStartFile.Store(log.Env.Disk, log.Directory, start);
+        }
+    }
 
     private static bool HeadersLeadTo(IDiskFile file, long end)
     {

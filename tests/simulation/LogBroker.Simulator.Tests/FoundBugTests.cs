@@ -370,6 +370,7 @@ public sealed class FoundBugTests
     [InlineData("every-factor", 28233888UL)] // an empty learner lost its reassignment id with a stale directory, so its move never ended
     [InlineData("with-healing", 55971601UL)] // the checker expected an upgrade of a node that was no member when a feature was first used
     [InlineData("with-healing", 78506107UL)] // after a restore, the checker expected a job that neither the copies nor the archive had
+    [InlineData("with-healing", 54110886UL)] // a repair emptied records before a log start that only the state store had, which was lost
     public void SeedsThatOnceFoundABugNowPass(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch

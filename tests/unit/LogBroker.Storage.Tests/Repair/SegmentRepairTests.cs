@@ -386,6 +386,22 @@ public sealed class SegmentRepairTests
         Assert.Equal(_log.Appended.Skip(due ?? 0), _log.ReadAll());
     }
 
+    [Fact]
+    public void An_adopted_log_start_survives_a_lost_state_store_once_a_repair_has_emptied_the_records_before_it()
+    {
+        Flip(World, InBody, 30);
+        Assert.NotNull(Quarantine(World));
+        Closed(World).AdoptStart(new Offset(36), new StateBatch());
+        World.Restart(LossMode.LoseUnsynced);
+        Assert.Equal(0, RepairAll(World, _source.World));
+
+        World.Machine.Restart(LossMode.LoseUnsynced, new Random(0));
+        World.State.Wipe();
+        World.Start();
+        Assert.Null(World.Opening.CloseReason);
+        Assert.Equal(new Offset(36), World.Log.Bounds.LogStart);
+    }
+
     private void Lose(string file, string damage)
     {
         switch (damage)
