@@ -371,6 +371,7 @@ public sealed class FoundBugTests
     [InlineData("with-healing", 55971601UL)] // the checker expected an upgrade of a node that was no member when a feature was first used
     [InlineData("with-healing", 78506107UL)] // after a restore, the checker expected a job that neither the copies nor the archive had
     [InlineData("with-healing", 54110886UL)] // a repair emptied records before a log start that only the state store had, which was lost
+    [InlineData("with-healing", 9124429UL)] // the network lost too many messages for a topic to be created
     public void SeedsThatOnceFoundABugNowPass(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch

@@ -111,27 +111,25 @@ internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
 
     private void Retry<T>(Func<LogBroker.Cluster.Broker, ValueTask<Result<T>>> request)
     {
-        SimNetworkFaults faults = Cluster.Network.Faults;
         (bool? isDone, BrokerError? error) = (false, null);
-        for (int attempt = 0; isDone != true; attempt++)
+        if (!Cluster.TryWithAndWithoutNetworkFaults(Succeeds))
         {
-            if (attempt == AttemptsMax)
-            {
-                // A request takes many round trips between the nodes, so only a network that works must let it succeed.
-                Cluster.Network.Faults = new SimNetworkFaults();
-            }
-            else if (attempt == 2 * AttemptsMax)
-            {
-                throw new SimViolation("ClusterForms", $"the queue or its topic was not created: {error}");
-            }
-
-            isDone = null;
-            clients.Request(_link, clients.Any(), request, (end, r) => (isDone, error) = (end == CallEnd.Responded && r.IsOk, r.Error));
-            Cluster.RunUntil(() => isDone is not null, SimScheduler.Ms(10_000));
-            Cluster.RunUntil(Cluster.Scheduler.NowTicks + SimScheduler.Ms(20));
+            throw new SimViolation("ClusterForms", $"the queue or its topic was not created: {error}");
         }
 
-        Cluster.Network.Faults = faults;
+        bool Succeeds()
+        {
+            for (int attempt = 0; attempt < AttemptsMax && isDone != true; attempt++)
+            {
+                isDone = null;
+                clients.Request(
+                    _link, clients.Any(), request, (end, r) => (isDone, error) = (end == CallEnd.Responded && r.IsOk, r.Error));
+                Cluster.RunUntil(() => isDone is not null, SimScheduler.Ms(10_000));
+                Cluster.RunUntil(Cluster.Scheduler.NowTicks + SimScheduler.Ms(20));
+            }
+
+            return isDone == true;
+        }
     }
 
     private void Operate()

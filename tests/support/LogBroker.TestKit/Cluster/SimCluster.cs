@@ -195,6 +195,21 @@ internal sealed class SimCluster
         return true;
     }
 
+    /// <summary>A change takes many round trips between the nodes, so only a network that works must let it succeed in time.</summary>
+    public bool TryWithAndWithoutNetworkFaults(Func<bool> succeeds)
+    {
+        if (succeeds())
+        {
+            return true;
+        }
+
+        SimNetworkFaults faults = Network.Faults;
+        Network.Faults = new SimNetworkFaults();
+        bool hasSucceeded = succeeds();
+        Network.Faults = faults;
+        return hasSucceeded;
+    }
+
     /// <summary>Ends all processes and releases their resources outside the simulation.</summary>
     public void End()
     {
