@@ -6,7 +6,8 @@ namespace LogBroker.Queues;
 /// What a queue keeps of the batches from which workers take a few records at a time, so that it neither verifies nor decompresses a whole
 /// batch for each delivery: the checksums of large uncompressed batches, and the last batch that was decompressed. Thread-safe.
 /// </summary>
-internal sealed class RecentBatches
+/// <param name="keepsDecompressed">False lets the garbage collector free that batch.</param>
+internal sealed class RecentBatches(bool keepsDecompressed)
 {
     /// <summary>Covers a GB of batches of 1 MB, and then takes 3 MB. Beyond it, the batch with the lowest offset is forgotten.</summary>
     private const int ChecksumsMax = 1_024;
@@ -14,6 +15,7 @@ internal sealed class RecentBatches
     private readonly Lock _gate = new();
     private readonly List<BatchChecksums> _checksums = []; // by offset
     private readonly WeakReference<byte[]?> _decompressed = new(null);
+    private byte[]? _kept;
 
     public bool HasChecksums
     {
@@ -39,7 +41,8 @@ internal sealed class RecentBatches
     /// <summary>The last decompressed batch if it holds an offset, or null.</summary>
     public byte[]? FindDecompressed(long offset)
     {
-        if (!_decompressed.TryGetTarget(out byte[]? bytes))
+        byte[]? bytes = _kept;
+        if (bytes is null && !_decompressed.TryGetTarget(out bytes))
         {
             return null;
         }
@@ -67,6 +70,7 @@ internal sealed class RecentBatches
 
         byte[]? decompressed = Decompress(verified);
         _decompressed.SetTarget(decompressed);
+        _kept = keepsDecompressed ? decompressed : null;
         return decompressed;
     }
 
