@@ -143,7 +143,7 @@ internal sealed class BrokerStart
             deps.Disk, state, deps.Fatal, space, storageMetrics, deps.Time, settings.OpenFilesMax, journal, deletions)
         {
             Log = deps.Loggers.CreateLogger("LogBroker.Storage"),
-            KeepsIndexes = isPumped,
+            KeepsCaches = isPumped,
             DeletedSegments = { SliceAgeMsMax = settings.StalledReadMsMax },
         };
         if (logs.Deletions is not null)

@@ -19,7 +19,7 @@ internal sealed class DeliveryReader(PartitionReplica replica)
 {
     private const int ReadBytesMin = 4_096;
 
-    public RecentBatches Recent { get; } = new(replica.Context.Env.Logs.KeepsIndexes);
+    public RecentBatches Recent { get; } = new(replica.Context.Env.Logs.KeepsCaches);
 
     /// <summary>The estimated size of a record. Scans and deliveries update it.</summary>
     public int RecordBytes { get; set; } = 1_024;

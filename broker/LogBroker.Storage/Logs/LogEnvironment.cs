@@ -76,8 +76,8 @@ public sealed class LogEnvironment
     /// <summary>The progress of recoveries.</summary>
     public ScanProgress Scans { get; } = new();
 
-    /// <summary>Keeps loaded indexes in memory. For simulations, whose disk I/O must not depend on the garbage collector.</summary>
-    public bool KeepsIndexes { get; init; }
+    /// <summary>Holds weakly cached data strongly. For simulations, whose disk I/O must not depend on the garbage collector.</summary>
+    public bool KeepsCaches { get; init; }
 
     /// <summary>The node's journal; null if group commits always sync segments directly.</summary>
     public Journal? Journal { get; }

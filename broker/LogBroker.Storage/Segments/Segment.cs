@@ -49,7 +49,7 @@ internal sealed class Segment
         Base = baseOffset;
         FileBytes = fileBytes;
         _next = baseOffset.Value;
-        Index = new SegmentIndex(directory, baseOffset, env.KeepsIndexes);
+        Index = new SegmentIndex(directory, baseOffset, env.KeepsCaches);
     }
 
     /// <summary>Unique in the process.</summary>

@@ -254,7 +254,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset, bool kee
         }
     }
 
-    /// <summary>The garbage collector may free the entries, unless <see cref="LogEnvironment.KeepsIndexes"/> is set.</summary>
+    /// <summary>The garbage collector may free the entries, unless <see cref="LogEnvironment.KeepsCaches"/> is set.</summary>
     private void Cache(IndexEntries entries)
     {
         _closed = new WeakReference<IndexEntries>(entries);
