@@ -10,6 +10,7 @@ const [library, command, urls, servers, ...topics] = process.argv.slice(2);
 const kafka = new Kafka({ brokers: servers.split(','), logLevel: logLevel.ERROR, retry: { retries: 30, maxRetryTime: 1000 } });
 const registry = require(`./${library}.js`)(urls.split(','));
 const formatOf = topic => topic.split('-').pop();
+const pause = () => new Promise(resolve => setTimeout(resolve, 100));
 const print = (topic, bytes, order) => console.log(`${topic} ${bytes.readInt32BE(1)} ${order.id} ${order.city}`);
 
 async function requireRefusal(topic, round) {
@@ -35,19 +36,34 @@ async function write() {
       await producer.send({ topic, messages: [{ value }] });
       print(topic, value, order);
     }
-    await new Promise(resolve => setTimeout(resolve, 100));
+    await pause();
   }
   await producer.disconnect();
 }
 
+// A node that has started again takes its leaderships back. kafkajs does not retry this request then, and a new client has new metadata.
+async function lastOffsetOf(topic) {
+  for (;;) {
+    const admin = kafka.admin();
+    await admin.connect();
+    try {
+      return Number((await admin.fetchTopicOffsets(topic))[0].high) - 1;
+    } catch (error) {
+      if (!error.retriable) {
+        throw error;
+      }
+    } finally {
+      await admin.disconnect();
+    }
+    await pause();
+  }
+}
+
 async function read() {
-  const admin = kafka.admin();
-  await admin.connect();
   const lastOffsets = new Map();
   for (const topic of topics) {
-    lastOffsets.set(topic, Number((await admin.fetchTopicOffsets(topic))[0].high) - 1);
+    lastOffsets.set(topic, await lastOffsetOf(topic));
   }
-  await admin.disconnect();
 
   const consumer = kafka.consumer({ groupId: library, maxWaitTimeInMs: 100 });
   await consumer.connect();
