@@ -43,7 +43,8 @@ run_tests() {
   install_minio || return
   into=$(mktemp -d "$results/${step:?}.XXXX")
   within "${test_seconds:-2400}" dotnet test "$@" --logger trx --results-directory "$into" \
-    -- xUnit.DiagnosticMessages=true xUnit.LongRunningTestSeconds=300 > "$into/output" 2>&1 || code=$?
+    -- xUnit.DiagnosticMessages=true xUnit.LongRunningTestSeconds=300 ${test_threads:+"xUnit.MaxParallelThreads=$test_threads"} \
+    > "$into/output" 2>&1 || code=$?
   grep -vE '^ +Skipped |\[SKIP\]$|^No test matches|^A total of |^Results File|^Test run for|^$' "$into/output"
   find "$into" -name '*.trx' -exec awk -f .ci/trx.awk {} + > "$into/cases"
   record "$into/cases"
@@ -66,7 +67,10 @@ run_tests() {
 run_built_tests() { DOTNET_TC_CallCountThreshold=400 run_tests "$@" -c Release --no-build; }
 
 # run_heavy_tests PROJECT [FILTER]: the tests that effort 1 skips, or runs with a sample of their seeds or crash points.
+# They compute more than they wait, so one class runs on each core.
 run_heavy_tests() {
+  local test_threads
+  test_threads=$(nproc)
   LOGBROKER_TEST_EFFORT=2 run_built_tests "$1" --filter "(Category=Heavy|Category=Sampled|Category=CrashPoints|Category=Damages)${2:+&($2)}"
 }
 

@@ -30,16 +30,16 @@ list_steps() {
   done
 }
 
-# The first three run alone. The others start in this order: long ones first, and those that compute beside those that wait.
+# The first four run alone. The others start in this order: long ones first, and those that compute beside those that wait.
 add tools always "installs the programs that tests need, and the history of a shallow clone"
 add build always "the whole solution, with analyzers; warnings are errors"
 add tests always "the README's test command"
+# Its clusters are under load, and fill the machine. Beside another step, their nodes starve.
+add guarantee-tests always "the heavy process tests that guard a guarantee"
 add process-tests always "the server, the command line and the benchmark tool as real processes"
 add injected-bugs always "the simulator and Raft's tests find bugs that were put into a copy of the broker"
 add heavy-tests always "the heavy tests of the first tier's projects: more seeds, larger scenarios"
 add lint always "layers, names, documents and line lengths; ShellCheck, ESLint, tsc and Ruff"
-# This one waits for process-tests. Each starts four clusters at a time, and on two slow cores both together starve their nodes.
-add guarantee-tests always "the heavy process tests that guard a guarantee"
 add kafka-clients always "Kafka's clients on three nodes through kill -9"
 add upgrade always "a rolling upgrade from the latest release, and back"
 add security always "a secured cluster in three network namespaces"
