@@ -92,7 +92,7 @@ run_script() (
   [ ! -x "$peers/bin/grpcurl" ] || export GRPCURL=${GRPCURL:-$(realpath "$peers/bin/grpcurl")}
   output=$(mktemp "$results/${step:?}.XXXX")
   echo "\$ $*"
-  DOTNET_TC_CallCountThreshold=1000 DOTNET_TC_CallCountingDelayMs=3E8 within 1200 bash "$@" > "$output" 2>&1 || code=$?
+  DOTNET_TC_CallCountThreshold=1000 DOTNET_TC_CallCountingDelayMs=3E8 within "${test_seconds:-1200}" bash "$@" > "$output" 2>&1 || code=$?
   cat "$output"
   awk -v script="$1" -v name="$*" '/^SKIP/ { print "\t" script "\t\tskipped\t0\t" name "\t" $0 }' "$output" > "$output.cases"
   [ "$code" -ne 0 ] || printf '\t%s\t\tpassed\t0\t%s\t\n' "$1" "$*" >> "$output.cases"

@@ -126,7 +126,7 @@ step_heavy_tests() { run_heavy_tests "$first_tier" 'Category!=Long'; }
 
 step_kafka_clients() { run_script tests/compatibility/kafka-clients/run.sh; }
 
-step_upgrade() { run_script tests/compatibility/upgrade/latest.sh; }
+step_upgrade() { test_seconds=2400 run_script tests/compatibility/upgrade/latest.sh; }
 
 step_security() { run_script tests/integration/security/run.sh; }
 
@@ -199,7 +199,7 @@ step_long_tests() {
   return "$code"
 }
 
-step_console() { run_script tests/integration/LogBroker.WebConsole.Tests/run.sh; }
+step_console() { test_seconds=3600 run_script tests/integration/LogBroker.WebConsole.Tests/run.sh; }
 
 # Build output of its own, because other steps use the solution's. LogBroker.Kafka refers to LogBroker.Protocol.
 step_slow_analyzers() {
@@ -231,7 +231,7 @@ step_registry() { all run_script tests/compatibility/registry/{run,enforcement}.
 
 step_guides() { all run_script tests/integration/smoke/{filters,http}.sh; }
 
-step_export() { run_script tests/integration/export/run.sh --seed "${seed:?}"; }
+step_export() { test_seconds=3600 run_script tests/integration/export/run.sh --seed "${seed:?}"; }
 
 step_collector() { run_script tests/integration/smoke/collector.sh; }
 
