@@ -61,14 +61,20 @@ internal sealed class PartitionChanges(
         await ReassignAsync(both);
         await op.UntilAsync("the throttled move copies", report => report.IsFromController
             && report.Moves.Any(move => Is(move, both[0]) && move.State != MoveState.Waiting));
-        WantedNodes? cancelled = null;
+        bool isConfirmed = false;
         await faults.DuringAsync(async () =>
         {
-            cancelled = await CancelAsync(before, both[0]);
+            isConfirmed = await CancelAsync(both[0]);
             await ThrottleAsync(0);
         });
-        await EndsOnAsync(cancelled is null ? [both[1]] : [cancelled, both[1]]);
-        tally.Count(MembershipTally.Cancelled, cancelled is null ? 0 : 1);
+        await EndsOnAsync([both[1]]);
+
+        // The fault can lose the response. Then the placement tells whether the move was cancelled or had completed.
+        var after = await op.PlacementAsync();
+        if (isConfirmed || !after.Of(both[0].Partition).SequenceEqual(both[0].NodeIds))
+        {
+            await CheckCancelledAsync(before, both[0]);
+        }
     }
 
     /// <summary>Kills the target node of a reassignment, which must report that it waits for that node and remain cancellable.</summary>
@@ -83,12 +89,11 @@ internal sealed class PartitionChanges(
         await Cluster.KillAsync(node);
         await op.UntilAsync($"the move waits for node {node}", report => report.IsFromController && report.Moves.Any(move =>
             Is(move, target) && (move.HasEnded || (move.State == MoveState.Waiting && Names(move.Reason, node)))));
-        var cancelled = await CancelAsync(before, target);
+        bool isConfirmed = await CancelAsync(target);
         await ThrottleAsync(0);
-        if (cancelled is not null)
+        if (isConfirmed)
         {
-            await EndsOnAsync([cancelled]);
-            tally.Count(MembershipTally.Cancelled);
+            await CheckCancelledAsync(before, target);
         }
 
         note($"node {node} starts again");
@@ -103,13 +108,19 @@ internal sealed class PartitionChanges(
 
     private static string Describe(WantedNodes target) => $"{target.Topic}/{target.Partition} to {string.Join(',', target.NodeIds)}";
 
-    /// <summary>Returns the expected final assignment, or null if the reassignment had completed or the call was a retry.</summary>
-    private async Task<WantedNodes?> CancelAsync(Placement before, WantedNodes target)
+    /// <summary>Returns false if the reassignment had completed, or if the call was a retry.</summary>
+    private async Task<bool> CancelAsync(WantedNodes target)
     {
         string command = $"cancel-moves of {target.Topic}/{target.Partition}";
         note(command);
         var plan = await op.CallAsync(command, admin => admin.CancelMovesAsync([new TopicPartition(target.Topic, target.Partition)]));
-        return plan.Moves.Count == 0 ? null : target with { NodeIds = before.Of(target.Partition) };
+        return plan.Moves.Count > 0;
+    }
+
+    private async Task CheckCancelledAsync(Placement before, WantedNodes target)
+    {
+        await EndsOnAsync([target with { NodeIds = before.Of(target.Partition) }]);
+        tally.Count(MembershipTally.Cancelled);
     }
 
     private Task ReassignAsync(WantedNodes[] targets)
